@@ -1,4 +1,4 @@
-//! The decision that a set of policies makes about a request.
+//! Evaluates a request against a set of policies.
 
 use std::fmt;
 
@@ -8,11 +8,11 @@ use crate::{Capability, Pattern, Policy, Rule, TooComplex};
 /// Whether a request is permitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict<'a> {
-    /// It is, by this rule.
+    /// The request is allowed by this rule.
     Allowed(&'a Rule),
-    /// It is not, because of this rule or because no rule matches.
+    /// The request is denied by this rule, or because no rule matches.
     Denied(Option<&'a Rule>),
-    /// The policies alone do not determine it.
+    /// The result cannot be determined from the policies alone.
     Unknown(Doubt<'a>),
 }
 
@@ -40,7 +40,7 @@ impl fmt::Display for Doubt<'_> {
     }
 }
 
-/// The pooled rules of a token's policies.
+/// The combined rules of a token's policies.
 #[derive(Debug, Default)]
 pub struct Acl<'a> {
     pub(crate) certain: PatternTree<&'a Rule>,
@@ -49,7 +49,7 @@ pub struct Acl<'a> {
 }
 
 impl<'a> Acl<'a> {
-    /// Pools the rules of the policies.
+    /// Combines the rules of the policies.
     pub fn new(policies: impl IntoIterator<Item = &'a Policy>) -> Self {
         let mut acl = Self::default();
         for rule in policies.into_iter().flat_map(Policy::rules) {
@@ -61,10 +61,10 @@ impl<'a> Acl<'a> {
         acl
     }
 
-    /// Returns request paths that stand for all paths of a pattern: each path has the verdict of one of them.
+    /// Returns representative request paths for a pattern. Every matching path has the verdict of one of them.
     ///
     /// # Errors
-    /// There are too many.
+    /// Fails if the number of samples exceeds the limit.
     pub fn samples(
         &self,
         capability: Capability,
@@ -74,7 +74,7 @@ impl<'a> Acl<'a> {
         Ok(paths.into_iter().map(|path| request_path(capability, path)).collect())
     }
 
-    /// Decides one request. The path of a listing ends with a slash.
+    /// Evaluates one request. The path of a list request ends with a slash.
     pub fn verdict(&self, capability: Capability, path: &str) -> Verdict<'a> {
         let rules = self.deciding_rules(capability, path);
         let verdict = combine(&rules, capability);
@@ -105,7 +105,7 @@ impl<'a> Acl<'a> {
         }
     }
 
-    /// Returns the certain rules of the one pattern that decides a request.
+    /// Returns the unconditional rules of the pattern that takes precedence for a request.
     ///
     /// A listing of `a/` tries the exact `a/`, the exact `a`, wildcards on `a/`, then wildcards on `a`. That is the
     /// order of OpenBao; HashiCorp Vault 1.21 swaps the last two.
@@ -121,7 +121,7 @@ impl<'a> Acl<'a> {
     }
 }
 
-/// Unites the rules of one pattern.
+/// Merges the rules of one pattern.
 pub(crate) fn combine<'a>(rules: &[&'a Rule], capability: Capability) -> Verdict<'a> {
     let with =
         |capability| rules.iter().copied().find(|rule| rule.capabilities.contains(capability));
@@ -134,7 +134,7 @@ pub(crate) fn combine<'a>(rules: &[&'a Rule], capability: Capability) -> Verdict
     }
 }
 
-/// Returns the path as the server sees it.
+/// Normalises a request path as the server does.
 pub(crate) fn request_path(capability: Capability, path: String) -> String {
     if capability.is_listing() && !path.ends_with('/') { path + "/" } else { path }
 }

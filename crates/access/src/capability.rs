@@ -32,7 +32,7 @@ pub enum Capability {
 }
 
 impl Capability {
-    /// All capabilities that grant something.
+    /// All capabilities except `deny`.
     pub const GRANTS: [Self; 10] = [
         Self::Create,
         Self::Read,

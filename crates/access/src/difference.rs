@@ -22,7 +22,7 @@ pub struct Difference {
 /// that no other rule mentions.
 ///
 /// # Errors
-/// The policies distinguish too many paths.
+/// Fails if the policies are too complex to compare.
 pub fn differences<'a>(
     before: &[&'a Policy],
     after: &[&'a Policy],
@@ -73,9 +73,9 @@ pub fn differences<'a>(
 /// The policies before or after a change.
 #[derive(Default)]
 struct Side<'a> {
-    /// All rules, as if they were certain.
+    /// All rules, treated as unconditional.
     acl: Acl<'a>,
-    /// The united capabilities of each pattern, and those with constraints.
+    /// The combined capabilities of each pattern, and the subset with constraints.
     effects: BTreeMap<&'a Pattern, (Capabilities, Capabilities)>,
 }
 

@@ -6,7 +6,7 @@ use crate::acl::{request_path, spellings};
 use crate::tree::{self, PatternTree};
 use crate::{Capability, Pattern, Policy, TooComplex};
 
-/// Finds the few policies that matter for a pattern among thousands. `K` identifies a policy.
+/// An index for finding the policies that are relevant to a pattern. `K` identifies a policy.
 #[derive(Debug)]
 pub struct GrantIndex<K>(BTreeMap<Capability, PatternTree<K>>);
 
@@ -31,7 +31,7 @@ impl<K: Copy + Ord> GrantIndex<K> {
     /// Returns the policies that may grant a capability on some path of a pattern. No other policy does.
     ///
     /// # Errors
-    /// The policies distinguish too many paths.
+    /// Fails if the policies are too complex to evaluate.
     pub fn granting(
         &self,
         capability: Capability,

@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::fmt;
 use std::str::FromStr;
 
-/// Bounds the recursion over the segments of a pattern.
+/// The maximum number of segments in a pattern, which bounds recursion.
 const MAX_SEGMENTS: usize = 128;
-/// Bounds the work for each segment.
+/// The maximum length of a pattern, in bytes.
 const MAX_BYTES: usize = 4096;
 
 /// A path in which `+` matches one whole segment, and a final `*` matches any suffix.
@@ -17,7 +17,7 @@ pub struct Pattern(String);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Segment<'a> {
     Literal(&'a str),
-    /// `+`.
+    /// The single-segment wildcard `+`.
     Any,
     /// The text before the final `*`.
     Prefix(&'a str),
@@ -29,7 +29,7 @@ impl Pattern {
         &self.0
     }
 
-    /// Returns the pattern relative to the root namespace.
+    /// Returns the pattern prefixed with `namespace`.
     #[must_use]
     pub fn within(&self, namespace: &str) -> Self {
         if namespace.is_empty() { self.clone() } else { Self(format!("{namespace}/{self}")) }
@@ -52,7 +52,7 @@ impl Pattern {
         self.first_wildcard().is_none()
     }
 
-    /// Returns a key that is greatest for the pattern that decides, among those that match a path.
+    /// Returns a sort key. Of the patterns that match a path, the one with the greatest key takes precedence.
     pub(crate) fn priority(&self) -> impl Ord + '_ {
         let stem = self.0.strip_suffix('*');
         let wildcards = self.0.split('/').filter(|segment| *segment == "+").count();

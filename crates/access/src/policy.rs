@@ -14,15 +14,15 @@ const MAX_BYTES: usize = 1 << 20;
 const RULE_KEYS: &str = "capabilities, allowed_parameters, denied_parameters, required_parameters, \
                          min_wrapping_ttl, max_wrapping_ttl, expiration or comment";
 
-/// The reason why a text is not a policy.
+/// An error parsing a policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}, column {column}: {message}")]
 pub struct PolicyError {
-    /// The line, from 1.
+    /// The one-based line number.
     pub line: usize,
-    /// The column, from 1.
+    /// The one-based column number.
     pub column: usize,
-    /// What is wrong.
+    /// A description of the problem.
     pub message: String,
 }
 
@@ -39,7 +39,7 @@ pub struct Rule {
     pub pattern: Pattern,
     /// Its capabilities. [`Capability::Deny`] is always alone.
     pub capabilities: Capabilities,
-    /// The line of the pattern, from 1.
+    /// The one-based line number of the pattern.
     pub line: usize,
     /// The capabilities for which the server also examines the request, such as its parameters.
     pub(crate) constrained: Capabilities,
@@ -51,7 +51,7 @@ impl Policy {
     /// Parses HCL or JSON. It accepts the keys and capabilities of both OpenBao and HashiCorp Vault.
     ///
     /// # Errors
-    /// The first syntax error, unknown key or unknown capability.
+    /// Fails on the first syntax error, unknown key or unknown capability.
     pub fn parse(text: &str) -> Result<Self, PolicyError> {
         if text.len() > MAX_BYTES {
             return Err(Position::START.error("the policy is larger than 1 MiB: split it"));
@@ -77,7 +77,7 @@ impl Policy {
         &self.rules
     }
 
-    /// Returns the policy with its patterns relative to the root namespace.
+    /// Returns the policy with its patterns prefixed with `namespace`.
     #[must_use]
     pub fn within(mut self, namespace: &str) -> Self {
         self.rules.iter_mut().for_each(|rule| rule.pattern = rule.pattern.within(namespace));

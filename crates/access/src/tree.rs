@@ -1,4 +1,4 @@
-//! An index of patterns, which finds those that match a path and makes "every path" finite.
+//! An index of patterns, for finding those that match a path and for sampling representative paths.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -6,12 +6,12 @@ use std::ops::Bound;
 use crate::Pattern;
 use crate::pattern::Segment;
 
-/// Patterns with many `+` can distinguish exponentially many paths, so their number is limited.
+/// The maximum number of sample paths. Patterns with many `+` can produce exponentially many.
 const MAX_SAMPLES: usize = 250_000;
 
 /// The patterns distinguish too many paths to examine them all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the rules distinguish more than {MAX_SAMPLES} kinds of paths")]
+#[error("the rules are too complex to evaluate: they need more than {MAX_SAMPLES} sample paths")]
 pub struct TooComplex;
 
 /// Values by pattern, with one level for each segment.

@@ -11,7 +11,7 @@ pub enum Change {
     Gone,
     /// `up` is responding again.
     Back,
-    /// The phase of the cluster.
+    /// The cluster entered this phase.
     Phase(Phase),
     /// The leader changed, or there is none.
     Leader {
@@ -34,7 +34,7 @@ pub enum Change {
     Ended {
         /// The server's name.
         server: String,
-        /// The reason.
+        /// The reason for the exit.
         reason: String,
     },
     /// A server changed its state.
@@ -50,10 +50,10 @@ pub enum Change {
     Version {
         /// The server's name.
         server: String,
-        /// The version.
+        /// The new version.
         now: String,
     },
-    /// A server got or lost its vote.
+    /// A server became, or ceased to be, a Raft voter.
     Vote {
         /// The server's name.
         server: String,
@@ -81,14 +81,14 @@ pub enum Change {
     },
 }
 
-/// Whether a change is good or bad news.
+/// The effect of a change on the cluster's health.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Tone {
     /// An improvement.
     Good,
     /// A degradation.
     Bad,
-    /// Neither.
+    /// A neutral change.
     Plain,
 }
 

@@ -21,10 +21,10 @@ const SYSTEM_ROOTS: [&str; 4] = [
     "/etc/ssl/cert.pem",
 ];
 
-/// Where clients connect.
+/// The address and CA certificates with which clients connect to a cluster.
 #[derive(Default)]
 pub struct Endpoint {
-    /// The URL.
+    /// The cluster's base URL.
     pub url: String,
     /// The CA certificates (PEM); `None` if the certificate is publicly trusted.
     pub roots: Option<String>,

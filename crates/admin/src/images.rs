@@ -41,7 +41,7 @@ impl ImageOptions {
 
 /// The timeout for resolving a tag at a registry.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
-/// The user of each image, and the flag that specifies it.
+/// The component that runs each image, and the flag that specifies the image.
 const OWN: (&str, &str) = ("the controllers", "--image");
 const OF_SERVERS: (&str, &str) = ("the servers", "--server-image");
 
@@ -136,7 +136,12 @@ fn has_digest(image: &str) -> bool {
 /// Returns an image's reference in the mirror: the last component of its repository, and the same digest.
 fn in_mirror(image: &str, mirror: &Repository) -> Result<Remote, Failure> {
     let name: ImageName = image.parse().map_err(bad_input)?;
-    let not_there = || Failure::text(Kind::BadInput, format!("{image} is not in a registry"));
+    let not_there = || {
+        Failure::text(
+            Kind::BadInput,
+            format!("cannot mirror {image}: expected a registry reference"),
+        )
+    };
     let ImageName::Registry(Remote { repository, version, .. }) = name else {
         return Err(not_there());
     };

@@ -70,7 +70,7 @@ impl Kubernetes {
         Self { location, caller: Caller::User, api: OnceCell::new(), cluster: OnceCell::new() }
     }
 
-    /// Sets the caller. Only settings need it: they go to the servers, past the controllers that check approvals.
+    /// Sets the caller. Only settings operations check it, because they bypass the controllers that enforce approvals.
     pub(crate) fn for_caller(self, caller: Caller) -> Self {
         Self { caller, ..self }
     }

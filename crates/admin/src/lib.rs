@@ -48,7 +48,7 @@ pub use table::table;
 /// The result of an operation.
 pub type Result<T, E = Failure> = std::result::Result<T, E>;
 
-/// Returns the administration of the cluster at `location`, which need not exist yet. Sends no request.
+/// Returns the admin interface for the cluster at `location`, which need not exist yet. Sends no request.
 pub fn open(location: &Location, caller: Caller) -> Box<dyn ClusterAdmin> {
     match location {
         Location::Local(state) => Box::new(local::Local::new(state.clone(), caller)),
@@ -78,7 +78,7 @@ pub trait ClusterAdmin {
     /// Returns the current document, and what is needed to undo the last change.
     async fn declared(&self) -> Result<Declared>;
 
-    /// Returns where clients connect.
+    /// Returns the endpoint that clients connect to.
     async fn endpoint(&self) -> Result<Endpoint>;
 
     /// Logs in as the administrator.
@@ -115,7 +115,7 @@ pub trait ClusterAdmin {
     /// Returns all settings that the cluster has.
     async fn read_settings(&self) -> Result<Inventory>;
 
-    /// Returns whether the cluster must stop to follow this document, which [`apply`](Self::apply) refuses.
+    /// Returns whether this document requires a full restart, which [`apply`](Self::apply) refuses.
     fn needs_restart(&self, _: &Document) -> bool {
         false
     }

@@ -1,4 +1,4 @@
-//! What a pipeline needs to know about a cluster before it trusts its own log.
+//! The observed state of a cluster, which a pipeline compares with its log.
 
 use jiff::Timestamp;
 use vaultyard_api::Status;
@@ -8,7 +8,7 @@ use vaultyard_runtime::document::Document;
 
 /// The state of the cluster at a location.
 pub struct Observation {
-    /// The place, and the cluster instance if there is one.
+    /// The cluster's location, and its instance IDs if it exists.
     pub identity: Identity,
     /// The declared document; `None` if it is missing or invalid.
     pub document: Option<Document>,
@@ -26,7 +26,7 @@ pub enum Activity {
     Unknown(String),
     /// It reports a status.
     Running {
-        /// The status.
+        /// The reported status.
         status: Box<Status>,
         /// When it last started, became ready or lost a server.
         since: Option<Timestamp>,
@@ -34,7 +34,7 @@ pub enum Activity {
 }
 
 impl Observation {
-    /// Describes a place without a running cluster.
+    /// Returns the observation of a location without a running cluster.
     pub fn stopped(identity: Identity) -> Self {
         Self { identity, document: None, images: None, activity: Activity::Stopped }
     }

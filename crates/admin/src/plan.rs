@@ -5,11 +5,11 @@ use vaultyard_model::Cluster;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_snapshots::folder::Name;
 
-/// What applying a document would change.
+/// The changes that applying a document would make.
 pub struct Plan {
     /// The changes, as `plan --output json` prints them.
     pub changes: vaultyard_api::plan::Plan,
-    /// The same for people.
+    /// The changes as human-readable text.
     pub text: String,
     /// Whether the cluster would change.
     pub has_changes: bool,
@@ -25,11 +25,11 @@ pub struct Plan {
     pub obstacle: Option<Failure>,
 }
 
-/// The restore of a snapshot.
+/// A description of a snapshot restore, for confirmation.
 pub struct RestorePlan {
     /// The cluster's name.
     pub cluster: String,
-    /// The snapshot.
+    /// The name of the snapshot to restore.
     pub snapshot: Name,
     /// When it was taken.
     pub taken: String,
@@ -56,7 +56,7 @@ impl RestorePlan {
     }
 }
 
-/// The deletion of a cluster.
+/// A description of a cluster's deletion, for confirmation.
 pub struct DestroyPlan {
     /// The cluster's name.
     pub cluster: String,

@@ -13,14 +13,14 @@ use crate::{ClusterAdmin, Result};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// When to stop waiting.
+/// The timeouts for publishing a cluster's host name.
 #[derive(Debug, Clone, Copy)]
 pub struct WaitLimits {
     /// The limit for the certificate and the DNS record together.
     pub total: Duration,
-    /// The limit while their conditions do not change.
+    /// The timeout while the conditions do not change.
     pub stalled: Duration,
-    /// The limit while one of them needs an operator. The status may predate the remedy.
+    /// The timeout while a condition needs operator action. It is not zero, because the status may predate the fix.
     pub refused: Duration,
     /// The limit for a request through the Ingress or Gateway.
     pub reachable: Duration,
@@ -32,7 +32,7 @@ pub struct WaitLimits {
 /// An unreachable Ingress or Gateway is only a warning, because a firewall may admit clients but not the cluster.
 ///
 /// # Errors
-/// Names what blocks the certificate or the record.
+/// Fails with the blocking condition if the certificate or the record is not ready in time.
 pub async fn until_published(
     admin: &dyn ClusterAdmin,
     cluster: &Cluster,

@@ -17,17 +17,17 @@ use crate::timeline::Timeline;
 
 /// A document to apply, with options.
 pub struct ApplyRequest {
-    /// The document.
+    /// The desired cluster document.
     pub document: Document,
     /// The images to run on Kubernetes.
     pub images: ImageOptions,
-    /// What to take from other managers on Kubernetes.
+    /// The fields or objects to take over from other managers on Kubernetes.
     pub takeover: Takeover,
     /// Whether to take a snapshot before a version change.
     pub snapshot: bool,
     /// How long to wait until the cluster is ready.
     pub timeout: Duration,
-    /// The user's file, which gets the document when it is applied.
+    /// The edit that writes the document to the user's file when it is applied.
     pub edit: Option<Edit>,
     /// The images, once they have passed the policy.
     admitted: OnceCell<Release>,
@@ -65,7 +65,7 @@ impl ApplyRequest {
     }
 }
 
-/// What an apply takes from other managers on Kubernetes.
+/// The scope of what an apply takes over from other managers on Kubernetes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Takeover {
     /// Nothing: a conflict is an error.
@@ -77,7 +77,7 @@ pub enum Takeover {
 }
 
 impl Takeover {
-    /// Returns the meaning of `--adopt`.
+    /// Converts the `--adopt` flag.
     pub fn from_flag(adopt: bool) -> Self {
         if adopt { Self::Objects } else { Self::Nothing }
     }
@@ -87,13 +87,13 @@ impl Takeover {
 pub struct Applied {
     /// The last status.
     pub status: Status,
-    /// What happened to the servers.
+    /// The effect on the servers.
     pub servers: ServerChange,
     /// When and for how long each server was down.
     pub timeline: Timeline,
     /// A summary of the requests that the proxies held, if it is known.
     pub held_requests: Option<String>,
-    /// The duration.
+    /// The duration of the apply.
     pub took: Duration,
 }
 
@@ -104,18 +104,18 @@ pub enum ServerChange {
     None,
     /// They reload their configuration.
     Reload,
-    /// They were replaced as far as necessary, and are ready.
+    /// The outdated servers were replaced, and all are ready.
     Rollout,
 }
 
-/// What `destroy` deletes on Kubernetes. On one machine, it always deletes data and keys.
+/// Options for `destroy` on Kubernetes. For a local cluster, it always deletes data and keys.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct DestroyOptions {
-    /// The servers' volumes.
+    /// Whether to delete the servers' volumes.
     pub volumes: bool,
-    /// The unseal keys and the CA.
+    /// Whether to delete the unseal keys and the CA.
     pub keys: bool,
-    /// Whether it is acceptable that there is no cluster.
+    /// Whether to succeed if the cluster does not exist.
     pub ignore_not_found: bool,
 }
 

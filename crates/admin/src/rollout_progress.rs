@@ -35,7 +35,7 @@ impl<'a> RolloutProgress<'a> {
     /// Records the next status and reports changes to the servers. Returns whether the rollout appears to be complete.
     ///
     /// # Errors
-    /// A [`Failure`] when the rollout is frozen, or a server fails at every start.
+    /// Fails if the rollout is frozen, or a server is in a crash loop.
     pub(crate) fn note(&mut self, now: Status) -> Result<bool, Failure> {
         self.crashes.check(&now, self.asked.elapsed())?;
         let late = self.asked.elapsed() > BEGIN;

@@ -32,7 +32,7 @@ pub struct SavedPlan {
     target: String,
     /// The expiry time. It applies even to an unchanged cluster, because advisories for versions and images change.
     expires: Timestamp,
-    /// The document.
+    /// The text of the document to apply.
     document: String,
     /// Vaultyard's own image, if specified.
     image: Option<String>,
@@ -61,7 +61,7 @@ enum SavedPlanError {
     #[error("{0} is not a plan written by `plan --out`, or it was modified")]
     NoPlan(String),
     /// The plan is for another target.
-    #[error("the plan is for the target {0}")]
+    #[error("the plan was created for --target {0}")]
     OtherTarget(String),
     /// The plan has expired.
     #[error("the plan expired at {0:.0}")]

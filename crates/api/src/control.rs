@@ -9,7 +9,7 @@ pub const CHANGE: &str = "/v1/change";
 /// The query for that endpoint that skips the snapshot before a version change.
 pub const WITHOUT_SNAPSHOT: &str = "without-snapshot";
 
-/// The servers that a document changes, each with the kind of change: `version` or `configuration` (the server is
+/// The servers affected by a new document, each with its kind of change: `version` or `configuration` (the server is
 /// replaced), `added` or `removed`.
 pub type ChangedServers = BTreeMap<String, String>;
 
@@ -34,7 +34,7 @@ pub const AUTHORITY: &str = "/v1/authority";
 /// The Vaultyard instance that runs a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Program {
-    /// Its version.
+    /// The Vaultyard version.
     pub version: String,
     /// The start time. It distinguishes instances even when they share a process ID.
     pub began: String,
@@ -49,14 +49,14 @@ pub const WAITS: &str = "/v1/waits";
 pub struct Waits {
     /// The number of held requests since the proxy started.
     pub held: u64,
-    /// The longest hold within the requested window.
+    /// The longest time a request was held during the window, in seconds.
     pub longest_seconds: f64,
 }
 
 /// A DNS record.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Record {
-    /// Its name.
+    /// The record's DNS name.
     pub name: String,
     /// The TTL in seconds.
     pub ttl: u32,
@@ -84,9 +84,9 @@ pub struct Published {
 /// The answer of one name server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Answered {
-    /// The name server.
+    /// The name server that was queried.
     pub server: String,
-    /// The values.
+    /// The record values that it returned.
     pub values: Vec<String>,
     /// The error, if the query failed.
     pub error: Option<String>,

@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DnsRecord {
-    /// The name.
+    /// The DNS name.
     pub name: String,
     /// `A`, `AAAA`, `CNAME` or `TXT`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// The values.
+    /// The record values, such as IP addresses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub targets: Vec<String>,
     /// The TTL in seconds; `None` accepts any TTL.
@@ -39,7 +39,7 @@ pub struct DnsPlan {
 /// A record whose change is withheld.
 #[derive(Debug, Serialize)]
 pub struct WithheldRecord {
-    /// The record.
+    /// The record that would have changed.
     pub record: DnsRecord,
     /// Why the change is withheld.
     pub reason: String,
@@ -48,8 +48,8 @@ pub struct WithheldRecord {
 /// The TXT record that identifies the owner of another record.
 #[derive(Debug, Serialize)]
 pub struct OwnershipRecord {
-    /// Its name.
+    /// The DNS name of the TXT record.
     pub name: String,
-    /// Its text, without quotes.
+    /// The TXT value, without quotes.
     pub text: String,
 }

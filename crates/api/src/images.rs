@@ -13,13 +13,13 @@ pub struct MirroredImage {
     pub platforms: Vec<String>,
     /// The digests of the signatures, attestations and SBOMs that were copied with it.
     pub companions: Vec<String>,
-    /// How many bytes were sent.
+    /// The number of bytes uploaded.
     pub sent_bytes: u64,
-    /// How many bytes the target already had.
+    /// The number of bytes skipped because the target already had them.
     pub present_bytes: u64,
 }
 
-/// Advisories on this machine.
+/// A summary of the locally stored advisories from one source.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ListedAdvisories {

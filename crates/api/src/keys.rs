@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub struct VerifiedKeys {
     /// The initialisation attempt that generated the keys.
     pub attempt: u32,
-    /// The intent of that attempt.
+    /// The unique ID of that attempt.
     pub intent: String,
     /// When they were generated.
     pub created: String,
@@ -20,9 +20,9 @@ pub struct VerifiedKeys {
     pub recovery: bool,
     /// The number of the rekey that generated them, if any.
     pub rekey: Option<u32>,
-    /// The key store.
+    /// The location of the key store.
     pub store: String,
-    /// The key encryption.
+    /// The location of the key-encryption key.
     pub encryption: String,
     /// Whether the key-encryption key is stored with the data, so that a copy of the disk can be decrypted.
     pub key_beside_data: bool,
@@ -37,7 +37,7 @@ pub struct VerifiedKeys {
 /// The last use of the keys; see [`VerifiedKeys`].
 #[derive(Serialize)]
 pub struct LastUnsealed {
-    /// The server.
+    /// The name of the server that was unsealed.
     pub server: String,
     /// When it was unsealed.
     pub at: String,
@@ -46,7 +46,7 @@ pub struct LastUnsealed {
 /// A root token that was generated in a pod.
 #[derive(Serialize, Deserialize)]
 pub struct MadeRootToken {
-    /// The token.
+    /// The root token, in plaintext.
     pub token: String,
     /// The token's accessor.
     pub accessor: String,

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-/// A certificate.
+/// An entry in the output of `vaultyard certificates`.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ListedCertificate {
@@ -30,9 +30,9 @@ pub struct ListedCertificate {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ListedBinary {
-    /// OpenBao or Vault.
+    /// The product: OpenBao or Vault.
     pub software: String,
-    /// The version.
+    /// The server version.
     pub version: String,
     /// Whether it can be fetched.
     pub fetchable: bool,

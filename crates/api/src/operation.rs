@@ -94,14 +94,14 @@ pub struct Operation {
 pub struct Progress {
     /// The time of the request, which identifies it.
     pub asked: Timestamp,
-    /// The phase.
+    /// The operation's current phase.
     pub phase: Phase,
     /// The server whose unsealer runs it.
     pub server: String,
-    /// The error message.
+    /// The error message, if the operation failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// The result.
+    /// The operation's output, as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub result: Option<Value>,
 }
@@ -113,7 +113,7 @@ pub enum Phase {
     Running,
     /// It did not start, or did not complete.
     Failed,
-    /// It is done.
+    /// It completed successfully.
     Succeeded,
 }
 

@@ -7,9 +7,9 @@ use serde_json::Value;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Plan {
-    /// On one machine.
+    /// The plan for a local cluster.
     Local(LocalPlan),
-    /// On Kubernetes.
+    /// The plan for a cluster on Kubernetes.
     Kubernetes(KubernetesPlan),
 }
 
@@ -25,7 +25,7 @@ pub struct LocalPlan {
     pub replaces: bool,
     /// The replacement order; null if no server is replaced or none is running.
     pub order: Option<Vec<String>>,
-    /// The typical duration.
+    /// The estimated duration of the rollout, in seconds.
     pub expected_seconds: Option<u64>,
     /// The desired number of servers.
     pub servers: u8,
@@ -73,16 +73,16 @@ pub struct KubernetesPlan {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Change {
-    /// The action.
+    /// The action to take on the object.
     pub action: Action,
-    /// `apiVersion`.
+    /// The object's API version.
     pub api_version: String,
-    /// `kind`.
+    /// The object's kind.
     pub kind: String,
     /// The namespace; `None` for a cluster-scoped object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
-    /// Its name.
+    /// The object's name.
     pub name: String,
     /// The fields that would change.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -120,9 +120,9 @@ pub struct Field {
 /// A side effect of the changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Consequence {
-    /// The subject, such as `servers`.
+    /// The affected component, such as `servers`.
     pub of: String,
-    /// The description.
+    /// A description of the effect.
     pub what: String,
 }
 

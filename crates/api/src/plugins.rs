@@ -11,9 +11,9 @@ use vaultyard_plan::plugins::Seen;
 pub struct ListedPlugin {
     /// `auth`, `secret`, `database` or `kms`.
     pub r#type: String,
-    /// Its name.
+    /// The plugin name.
     pub name: String,
-    /// Its version.
+    /// The plugin version.
     pub version: String,
     /// The checksum of its binary.
     pub sha256sum: String,

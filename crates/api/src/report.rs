@@ -22,7 +22,7 @@ pub use reconciler_reports::ReconcilerReports;
 /// The snapshot that was taken for a version change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AskedSnapshot {
-    /// The request that it was taken for.
+    /// The ID of the request that the snapshot fulfils.
     pub asked: String,
     /// The name of the snapshot.
     pub name: String,
@@ -34,7 +34,7 @@ pub struct AskedSnapshot {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
-    /// Its server.
+    /// The name of the unsealer's server.
     pub server: String,
     /// The start time of the server process; `None` if it is not running.
     pub since: Option<Timestamp>,
@@ -78,14 +78,14 @@ fn told_by_nobody() -> bool {
     true
 }
 
-/// See [`Health`].
+/// The serialised form of [`Health`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct HealthReport {
     state: StateReport,
     version: Option<String>,
 }
 
-/// See [`State`].
+/// The serialised form of [`State`].
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 enum StateReport {
@@ -96,7 +96,7 @@ enum StateReport {
     Removed,
 }
 
-/// See [`LeaderSeen`].
+/// The serialised form of [`LeaderSeen`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RaftReport {
@@ -106,7 +106,7 @@ pub struct RaftReport {
     applied: u64,
 }
 
-/// See [`CertificateStatus`].
+/// The serialised form of [`CertificateStatus`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CertificateReport {
@@ -114,7 +114,7 @@ pub struct CertificateReport {
     not_after: Timestamp,
 }
 
-/// See [`Peer`].
+/// The serialised form of [`Peer`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PeerReport {
     server: String,
@@ -122,7 +122,7 @@ pub struct PeerReport {
     leader: bool,
 }
 
-/// See [`Probe`].
+/// The serialised form of [`Probe`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ProbeReport {
@@ -130,12 +130,12 @@ pub enum ProbeReport {
     NotTried,
     /// The secret was read.
     Read {
-        /// How long that took.
+        /// The duration of the read, in microseconds.
         micros: u64,
     },
     /// The leader returned an unexpected response.
     Answered {
-        /// The error.
+        /// The error message.
         error: String,
         /// Set for a server error. It is a field and not a variant, so that older controllers can
         /// read the report.
@@ -146,14 +146,14 @@ pub enum ProbeReport {
     Silent {
         /// The leader's name.
         leader: String,
-        /// How long it has not responded.
+        /// The time without a response, in microseconds.
         lasted_micros: u64,
         /// The number of failed attempts.
         times: u32,
     },
 }
 
-/// See [`Probe::Failing`].
+/// The serialised form of [`Probe::Failing`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct FailureReport {
@@ -165,15 +165,15 @@ pub struct FailureReport {
 /// Why and when the unsealer last restarted its server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RestartReport {
-    /// The reason.
+    /// The reason for the restart.
     pub why: String,
-    /// When the process had exited.
+    /// The time at which the old process exited.
     pub at: Timestamp,
 }
 
 /// The inputs of a report, as the unsealer's loops publish them.
 pub struct Sources<'a> {
-    /// Its server.
+    /// The name of the unsealer's server.
     pub server: &'a ServerName,
     /// The last observation.
     pub observed: &'a Observed,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Listed {
-    /// Its name.
+    /// The snapshot name.
     pub name: String,
     /// Its size in bytes.
     pub bytes: u64,
@@ -40,7 +40,7 @@ impl Listed {
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct VerifiedSnapshot {
-    /// Its name.
+    /// The snapshot name.
     pub name: String,
     /// The cluster's name.
     pub cluster: String,
@@ -56,7 +56,7 @@ pub struct VerifiedSnapshot {
     pub term: u64,
     /// The initialisation attempt that generated its keys.
     pub attempt: u32,
-    /// The intent of that attempt.
+    /// The unique ID of that attempt.
     pub intent: String,
     /// The number of the rekey that generated the keys, if any.
     pub rekey: Option<u32>,
@@ -67,7 +67,7 @@ pub struct VerifiedSnapshot {
 /// The result of a restore test; see [`VerifiedSnapshot`].
 #[derive(Serialize, Deserialize)]
 pub struct Restored {
-    /// How long it took.
+    /// The duration of the restore, in seconds.
     pub seconds: f64,
     /// The number of secrets engines.
     pub mounts: usize,

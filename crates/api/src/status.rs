@@ -14,11 +14,11 @@ use crate::snapshots::Listed;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Status {
-    /// Its name.
+    /// The cluster name.
     pub name: String,
     /// `local` or `kubernetes`.
     pub target: String,
-    /// The phase.
+    /// The cluster's lifecycle phase.
     pub phase: Phase,
     /// The reason for the phase.
     pub reason: String,
@@ -26,9 +26,9 @@ pub struct Status {
     pub address: String,
     /// The servers, by ordinal.
     pub servers: Vec<Server>,
-    /// The controllers.
+    /// The status of each controller.
     pub controllers: Vec<Controller>,
-    /// The conditions.
+    /// The cluster's status conditions.
     pub conditions: Vec<Condition>,
     /// The snapshots, if known. For a local cluster the command adds them; on Kubernetes they are a separately written
     /// part of the status.
@@ -39,11 +39,11 @@ pub struct Status {
     pub names: Vec<Record>,
 }
 
-/// One server.
+/// The status of one server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Server {
-    /// Its name.
+    /// The server name.
     pub name: String,
     /// Its zone, when that is known.
     pub zone: Option<String>,
@@ -55,7 +55,7 @@ pub struct Server {
     pub initialized: Option<bool>,
     /// Whether it is sealed.
     pub sealed: Option<bool>,
-    /// Its role.
+    /// The server's role in the cluster.
     pub role: Role,
     /// Whether it is a Raft voter.
     pub voter: Option<bool>,
@@ -86,7 +86,7 @@ pub struct Certificate {
 pub struct LastEnd {
     /// When it terminated.
     pub at: String,
-    /// The reason.
+    /// The reason for the termination.
     pub reason: String,
 }
 
@@ -94,7 +94,7 @@ pub struct LastEnd {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Controller {
-    /// Its name.
+    /// The controller name.
     pub name: String,
     /// Whether its last reconciliation succeeded.
     pub ready: bool,

@@ -20,7 +20,7 @@ const DEADLINE: Duration = Duration::from_secs(15);
 #[derive(Clone)]
 pub struct Account(AwsCredentialProvider);
 
-/// Why the credentials cannot be loaded.
+/// An error loading AWS credentials.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot use the AWS credentials: {0}")]
 pub struct NoAccount(String);

@@ -18,7 +18,7 @@ use crate::service::{AwsResponse, Call, ErrorBody, Service};
 use crate::{Account, NoClient};
 
 const NAME: &str = "AWS KMS";
-/// Room for a request with a data key, so that the buffer is never reallocated.
+/// The request buffer capacity, in bytes. It fits a data key, so the buffer is never reallocated.
 const ROOM: usize = 8 * 1024;
 const NEEDS: &str = "the key must be enabled, the ciphertext must be unmodified, and the account needs \
                      kms:Encrypt and kms:Decrypt on the key";
@@ -74,7 +74,7 @@ impl AwsKms {
     /// Creates a client for the key, at the regional endpoint or at `endpoint`.
     ///
     /// # Errors
-    /// [`NoClient`].
+    /// Fails if the HTTPS client cannot be created.
     pub fn new(
         account: Account,
         region: AwsRegion,
@@ -163,7 +163,7 @@ impl KeyEncryption for AwsKms {
         };
         let decrypted: Decrypted = self.ask("Decrypt", &act, &request).await?;
         if decrypted.key_id != key.key_id {
-            return Err(self.service.odd(&act, &format!("it used {}", decrypted.key_id)));
+            return Err(self.service.odd(&act, &format!("it used a different key, {}", decrypted.key_id)));
         }
         STANDARD
             .decode(&*decrypted.plaintext.0)

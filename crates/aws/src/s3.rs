@@ -48,7 +48,7 @@ impl S3 {
     /// Creates a client for `prefix` in a bucket, at the regional endpoint or at `endpoint`.
     ///
     /// # Errors
-    /// [`NoClient`].
+    /// Fails if the HTTPS client cannot be created.
     pub fn new(
         account: Account,
         region: AwsRegion,

@@ -29,7 +29,7 @@ const ROOM: usize = 8 * 1024;
 #[error("cannot create an HTTPS client: {0}")]
 pub struct NoClient(String);
 
-/// A service of one region.
+/// A client for one service in one region.
 pub(crate) struct Service {
     /// The name used in messages.
     pub(crate) name: &'static str,
@@ -43,7 +43,7 @@ pub(crate) struct Service {
     patient: HttpClient,
 }
 
-/// A request.
+/// An API request.
 pub(crate) struct Call<'a> {
     /// The action, for messages: `create s3://bucket/object`.
     pub(crate) act: &'a str,
@@ -55,7 +55,7 @@ pub(crate) struct Call<'a> {
     pub(crate) piece: usize,
 }
 
-/// A response.
+/// An API response.
 pub(crate) struct AwsResponse {
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,

@@ -93,9 +93,9 @@ pub enum Failed {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{why}")]
 pub struct AcmeError {
-    /// The cause.
+    /// The category of the failure.
     pub of: Failed,
-    /// The message.
+    /// A description of the failure.
     pub why: String,
     /// The server's `Retry-After` delay.
     pub retry_after: Option<Duration>,

@@ -31,9 +31,9 @@ const ROOT: &str = "root";
 const SERVERS: &str = "servers";
 const CLIENTS: &str = "clients";
 const DAY: Duration = Duration::from_secs(86_400);
-/// Ten years.
+/// The lifetime of the root CA: ten years.
 const ROOT_LIFETIME: Duration = DAY.saturating_mul(3_653);
-/// Five years.
+/// The lifetime of an intermediate CA: five years.
 const CA_LIFETIME: Duration = DAY.saturating_mul(1_827);
 
 /// A certificate and its key, in stored form.

@@ -125,7 +125,7 @@ pub(crate) fn unfit_as_root(der: &[u8]) -> Option<String> {
     }
     let is_unknown = |it: &&X509Extension<'_>| it.critical && it.parsed_extension().unsupported();
     let unknown = x509.extensions().iter().find(is_unknown)?;
-    Some(format!("has the critical extension {}, which TLS clients do not know", unknown.oid))
+    Some(format!("has the critical extension {}, which TLS clients do not support", unknown.oid))
 }
 
 /// Returns the certificate's `SubjectPublicKeyInfo` in DER.

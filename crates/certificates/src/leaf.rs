@@ -54,7 +54,7 @@ pub enum LeafError {
     Damaged {
         /// The certificate's location.
         certificate: Location,
-        /// What is wrong with it.
+        /// The reason the pair cannot be used.
         source: TlsError,
     },
 }

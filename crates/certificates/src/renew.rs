@@ -57,7 +57,7 @@ pub fn next(leaf: &Certificate, issuer_not_after: Timestamp) -> Timestamp {
 /// The reason for issuing a leaf.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reason {
-    /// There is none.
+    /// No leaf exists.
     Missing,
     /// The stored leaf cannot be parsed, or its key does not match.
     Damaged,

@@ -17,13 +17,13 @@ pub trait PemStore {
     /// Prepares the store for writing and restricts access to its owner.
     ///
     /// # Errors
-    /// Returns [`FileError`], like the other methods.
+    /// Fails if the directory cannot be created or its permissions cannot be set.
     fn prepare(&mut self) -> Result<(), FileError>;
 
     /// Returns an entry's content, or `None` if it does not exist.
     ///
     /// # Errors
-    /// [`FileError`]
+    /// Fails if the entry exists but cannot be read.
     fn read(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, FileError>;
 
     /// Creates or replaces an entry.
@@ -45,7 +45,7 @@ pub trait PemStore {
     /// Removes an entry, if it exists.
     ///
     /// # Errors
-    /// [`FileError`]
+    /// Fails if the entry cannot be removed.
     fn remove(&mut self, name: &str) -> Result<(), FileError>;
 
     /// Returns an entry's location, for display.
@@ -75,7 +75,7 @@ pub(crate) fn key_name(name: &str) -> String {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Location(Box<StoredAt>);
 
-/// Boxed, so that errors that name two of them stay small.
+/// The fields of a location, boxed so that errors with two locations stay small.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct StoredAt {
     store: StoreName,

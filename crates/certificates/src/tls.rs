@@ -40,7 +40,7 @@ pub enum TlsError {
     /// The certificate or its issuer is expired, or not valid yet.
     #[error("cannot serve the certificate: {subject} is valid from {not_before} until {not_after}")]
     NotValid {
-        /// The certificate in the chain.
+        /// The subject of the expired or not yet valid certificate.
         subject: String,
         /// The start of its validity.
         not_before: Timestamp,
@@ -48,7 +48,7 @@ pub enum TlsError {
         not_after: Timestamp,
     },
     /// Clients would refuse the certificate.
-    #[error("cannot serve the certificate, because a TLS handshake with it fails")]
+    #[error("cannot serve the certificate: a test TLS handshake failed")]
     Refused(#[source] rustls::Error),
     /// A root cannot be trusted, or TLS cannot be set up.
     #[error("cannot set up TLS")]
@@ -57,7 +57,7 @@ pub enum TlsError {
 
 /// A certificate chain with the matching private key. Does not implement `Debug`.
 pub struct Pair {
-    /// The leaf first.
+    /// The certificate chain, leaf first.
     pub chain: Vec<CertificateDer<'static>>,
     /// The leaf's key.
     pub key: PrivateKeyDer<'static>,

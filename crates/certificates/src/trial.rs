@@ -1,4 +1,4 @@
-//! Tries a certificate in a real TLS handshake, in memory, before anything depends on it.
+//! Tests a certificate with an in-memory TLS handshake before it is used.
 
 use std::sync::Arc;
 
@@ -10,9 +10,9 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 
 use crate::tls::{Pair, provider, root_store};
 
-/// The name of the temporary server at which a client certificate is tried.
+/// The name of the temporary server used to test a client certificate.
 const SERVER: &str = "localhost";
-/// TLS 1.3 needs two round trips until the server has accepted the client.
+/// The maximum number of round trips. TLS 1.3 needs two before the server accepts the client.
 const ROUND_TRIPS: usize = 3;
 
 #[derive(Debug)]
@@ -24,7 +24,7 @@ impl TimeProvider for At {
     }
 }
 
-/// Connects to a server that shows `pair`, as a client that asks for `name` and trusts `roots`.
+/// Tests `pair` as a server certificate, with a client that requests `name` and trusts `roots`.
 pub(crate) fn as_server(
     pair: &Pair,
     roots: &[CertificateDer<'static>],
@@ -34,7 +34,7 @@ pub(crate) fn as_server(
     handshake((pair, roots, name), None, now)
 }
 
-/// Connects as a client that shows `pair`, to a server that trusts `authorities`.
+/// Tests `pair` as a client certificate, with a server that trusts `authorities`.
 pub(crate) fn as_client(
     pair: &Pair,
     authorities: &[CertificateDer<'static>],

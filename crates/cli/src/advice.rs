@@ -104,7 +104,7 @@ fn for_pipeline_error(error: &PipelineError) -> Option<String> {
             "`vaultyard releases` shows the newest release, and `vaultyard history` lists earlier ones"
         }
         E::DoesNotCount(Refused { why: Refusal::UnknownKey, .. }) => {
-            "a new key counts only after the current approvers have approved the release that adds it"
+            "a new key is valid only after the current approvers have approved the release that adds it"
         }
         E::WhichEnvironment(_) => "select one with --environment",
         E::NeverVerified { .. } => {
@@ -138,7 +138,7 @@ fn for_runtime_error(error: &RuntimeError) -> Option<String> {
             "turn on object versioning for the bucket; restore older versions while every server is stopped"
         }
         E::NotIntact(_) => {
-            "`vaultyard snapshot list` shows the others; `vaultyard snapshot take` takes a new one"
+            "`vaultyard snapshot list` shows the other snapshots; `vaultyard snapshot take` takes a new one"
         }
         E::SnapshotWithoutKeys { lacks, .. } => {
             let lacks = lacks.as_ref().map_or_else(String::new, |why| format!("{why}; "));

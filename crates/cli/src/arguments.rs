@@ -45,7 +45,7 @@ Examples:
   vaultyard up -f vaultyard.yaml   run the cluster declared in this file
   vaultyard status --watch         show a live view of the cluster
   eval \"$(vaultyard env)\"          set BAO_ADDR, VAULT_ADDR and related variables in this shell
-  vaultyard login                  get a token for one hour
+  vaultyard login                  get an administrator token for one hour
   vaultyard run -- make test       run a command with a temporary cluster";
 
 /// The default of `--pipeline`.
@@ -58,25 +58,25 @@ pub(crate) struct Common {
     /// The directory that `spec.settings` is relative to, if `--environment` has generated the document elsewhere.
     #[arg(skip)]
     pub(crate) base_directory: Option<PathBuf>,
-    /// The state directory of a cluster on this machine [default: the platform's state
-    /// directory, for example ~/.local/state/vaultyard]
+    /// The state directory of a local cluster or a pipeline [default: the platform's state directory, for example
+    /// ~/.local/state/vaultyard]
     #[arg(long, global = true, env = "VAULTYARD_STATE", value_name = "DIR")]
     pub(crate) state: Option<PathBuf>,
-    /// Where the cluster runs
+    /// The platform that the cluster runs on
     #[arg(long, global = true, env = "VAULTYARD_TARGET", value_enum, default_value_t = Target::Local)]
     pub(crate) target: Target,
     #[command(flatten)]
     pub(crate) kubernetes: Kubernetes,
-    /// An environment of the pipeline, which selects its cluster and its merged document
+    /// The pipeline environment to operate on; selects its cluster and its merged document
     #[arg(long, global = true, value_name = "NAME")]
     pub(crate) environment: Option<String>,
-    /// The pipeline document
+    /// The pipeline file
     #[arg(long, global = true, value_name = "FILE", default_value = PIPELINE)]
     pub(crate) pipeline: PathBuf,
-    /// Print errors only
+    /// Suppress progress and informational messages
     #[arg(long, short, global = true)]
     pub(crate) quiet: bool,
-    /// Print more details on standard error; repeat for more
+    /// Log more details on standard error during a local `up` or `run`; repeat to increase
     #[arg(long, short, global = true, action = clap::ArgAction::Count)]
     pub(crate) verbose: u8,
 }
@@ -102,7 +102,7 @@ Vaultyard exits with the exit code of COMMAND.
 Example:
   vaultyard run -- bao kv put secret/hello name=world")]
     Run(Run),
-    /// Check whether `up` would work
+    /// Run the preflight checks for `up`, without changing anything
     #[command(after_help = "\
 Checks the document, the server binary, the addresses and the state directory. On Kubernetes, checks permissions, \
 existing objects, zones and volumes.")]
@@ -115,38 +115,38 @@ Examples:
   vaultyard plan -f vaultyard.yaml
   vaultyard plan --target kubernetes -f vaultyard.yaml
   vaultyard plan --target kubernetes -f vaultyard.yaml --output json
-  vaultyard plan --target kubernetes -f vaultyard.yaml --detailed-exitcode || echo it differs")]
+  vaultyard plan --target kubernetes -f vaultyard.yaml --detailed-exitcode || echo changed")]
     Plan(Plan),
     /// Change the cluster to match the document, after showing the plan
     #[command(after_help = "\
 On this machine, the running `up` replaces the servers one at a time, the leader last, without failing \
-any request. A frozen rollout resumes.")]
+any request. If a rollout is frozen, `apply` resumes it.")]
     Apply(Apply),
     /// Upgrade the servers to another version, and update the document
     #[command(after_help = "\
 Comments and layout in the file are preserved. Without --file or a vaultyard.yaml, the document \
-that the cluster was started with is changed. On Kubernetes, also specify the image for that \
-version.
+that the cluster was started with is changed. On Kubernetes, also pass the new version's image with \
+--server-image.
 
 Examples:
   vaultyard upgrade --to 2.7.2 -f vaultyard.yaml
   vaultyard upgrade --to 2.7.2 --target kubernetes --image IMAGE@sha256:... --server-image IMAGE@sha256:...")]
     Upgrade(Upgrade),
-    /// Return to the previous document, if that is safe
+    /// Roll back to the previous document or release
     Rollback(Rollback),
-    /// Write a repository with a pipeline, checks and settings
+    /// Generate a repository with a pipeline, checks and settings
     Init(Init),
     /// Create a release from the current files and deploy it through the pipeline
     Deliver(Deliver),
-    /// Show which release runs where, and what the newest one is waiting for
+    /// Show the release in each environment, and what the newest release is waiting for
     Releases(Releases),
-    /// Approve a release, signed with your SSH key
+    /// Approve a release by signing it with your SSH key
     Approve(Approve),
-    /// Block a release, and withdraw your approval of it
+    /// Reject a release, and withdraw any approval that you gave it
     Reject(Reject),
     /// Promote a release to an environment
     Promote(Promote),
-    /// Allow manual changes to a protected environment for an approved period
+    /// Start an approved maintenance period, which allows manual changes to a protected environment
     Maintenance(Maintenance),
     /// Show or verify the audit logs of a pipeline's environments
     History(History),
@@ -154,17 +154,17 @@ Examples:
     Status(Status),
     /// Explain why a server or the cluster is not healthy
     Why {
-        /// A server, for example vault-1 [default: all]
+        /// The server to diagnose, for example vault-1 [default: all]
         server: Option<String>,
     },
     /// Print the servers' logs
     Logs {
-        /// A server, for example vault-1 [default: all]
+        /// The server whose logs to print, for example vault-1 [default: all]
         server: Option<String>,
-        /// Follow the logs
+        /// Stream new log lines until Ctrl-C
         #[arg(long, short)]
         follow: bool,
-        /// The number of lines to print from the end
+        /// The number of most recent lines to print
         #[arg(long, default_value_t = 100, value_name = "LINES")]
         tail: usize,
     },
@@ -180,14 +180,14 @@ Example:
         #[arg(long, hide = true, value_name = "PID")]
         forward_for: Option<u32>,
     },
-    /// Log in as the administrator, for one hour
+    /// Log in as the administrator, with a token that is valid for one hour
     #[command(after_help = "\
 The token is written to ~/.vault-token (mode 0600), where bao and vault read it.
 
 On Kubernetes, this requires permission to create a token for the ServiceAccount NAME-administrator in the \
 operations namespace.")]
     Login {
-        /// Print the token instead of writing it
+        /// Print the token instead of saving it to ~/.vault-token
         #[arg(long)]
         print: bool,
     },
@@ -197,40 +197,40 @@ operations namespace.")]
         #[arg(long, conflicts_with = "environment")]
         all: bool,
     },
-    /// Switch to a new Vaultyard binary without stopping the servers
+    /// Switch a local cluster to a new Vaultyard binary without stopping the servers
     #[command(after_help = "\
 To upgrade Vaultyard itself, replace its binary and then run this command. The servers keep running, and new \
 connections wait until the switch is complete. On Kubernetes, run `up` with the new image instead.")]
     Restart,
     /// Replace the lost volume of a server with a new one (Kubernetes)
     #[command(after_help = "\
-Use this when a node or zone is permanently lost. It is refused unless the other servers are up to date and have quorum.
+Use this when a node or zone is permanently lost. The other servers must have quorum and include the leader.
 
 Example:
   vaultyard replace vault-2 --target kubernetes")]
     Replace {
-        /// The name of the server
+        /// The server whose volume to replace
         #[arg(value_name = "SERVER")]
         server: String,
         /// Skip the confirmation prompt by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,
     },
-    /// Delete the cluster; on this machine, also its data and keys
+    /// Delete the cluster; for a local cluster, also delete its data and keys
     #[command(after_help = "\
 On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass --volumes and --keys.")]
     Destroy(Destroy),
-    /// Verify, export, rekey or copy the unseal keys; use them to recover access
+    /// Manage the unseal keys, and recover access with them
     #[command(subcommand)]
     Keys(Keys),
     /// Take, list, verify, restore, import or delete snapshots
     #[command(subcommand)]
     Snapshot(Snapshot),
-    /// List the certificates and whether they are in use; rotate the private CA
+    /// List the certificates, or rotate the private CA
     Certificates(Certificates),
-    /// List the DNS records; plan changes to a zone
+    /// List the DNS records, preview zone changes, or approve deletions
     Dns(Dns),
-    /// Copy images, list their packages, and scan them for known vulnerabilities
+    /// Mirror, inspect, scan and sign container images
     #[command(subcommand)]
     Images(images::ImageCommand),
     /// Manage policies, auth methods and secrets engines as code
@@ -238,20 +238,20 @@ On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass
     Settings(settings::SettingsCommand),
     /// List the plugins that are declared, registered and running
     Plugins(Output),
-    /// List or fetch server binaries
+    /// List or download server binaries for a local cluster
     Binaries(Binaries),
-    /// Describe a field of the document
+    /// Show the documentation of a document field
     #[command(
         after_help = "Examples:\n  vaultyard explain\n  vaultyard explain spec.keys.encryption.local"
     )]
     Explain {
-        /// A path, for example spec.servers
+        /// The field path, for example spec.servers [default: the top-level fields]
         path: Option<String>,
         /// List all nested fields
         #[arg(long)]
         recursive: bool,
     },
-    /// Print a systemd unit, the objects for Kubernetes, or cloud prerequisites
+    /// Print a systemd unit, Kubernetes manifests, or cloud prerequisites
     #[command(after_help = "\
 Examples:
   vaultyard render -f /etc/vaultyard/vault.yaml
@@ -269,9 +269,9 @@ All clusters share the CRDs. Apply them first:
     /// Run a component of a cluster in its Kubernetes pod
     #[command(subcommand, hide = true)]
     Controller(Controller),
-    /// Print completions for a shell
+    /// Print a shell completion script
     Completions {
-        /// The shell
+        /// The shell to generate the script for
         shell: Shell,
     },
     /// Write manual pages, for packagers
@@ -356,7 +356,7 @@ pub(crate) struct Kubernetes {
     /// The kubeconfig context [default: the current context]
     #[arg(long, global = true, value_name = "NAME")]
     pub(crate) context: Option<String>,
-    /// The namespace of the cluster [default: search all namespaces]
+    /// The namespace of the cluster [default: the document's namespace, or else search all namespaces]
     #[arg(long, short, global = true, value_name = "NAME")]
     pub(crate) namespace: Option<String>,
 }
@@ -364,10 +364,10 @@ pub(crate) struct Kubernetes {
 /// The images to run. They are pinned by digest, so that exactly the approved images run.
 #[derive(Args)]
 pub(crate) struct Images {
-    /// Vaultyard's own image: REPOSITORY@sha256:DIGEST
+    /// The Vaultyard image, as REPOSITORY@sha256:DIGEST
     #[arg(long, env = "VAULTYARD_IMAGE", value_name = "IMAGE", help_heading = KUBERNETES)]
     pub(crate) image: Option<String>,
-    /// The servers' image: REPOSITORY@sha256:DIGEST
+    /// The OpenBao or Vault image, as REPOSITORY@sha256:DIGEST
     #[arg(long, env = "VAULTYARD_SERVER_IMAGE", value_name = "IMAGE", help_heading = KUBERNETES)]
     pub(crate) server_image: Option<String>,
     #[command(flatten)]
@@ -379,11 +379,11 @@ pub(crate) struct Images {
 /// Options that select the document.
 #[derive(Args)]
 pub(crate) struct Document {
-    /// The document [default: ./vaultyard.yaml if it exists, else the built-in cluster]
+    /// The cluster document [default: ./vaultyard.yaml, else a local cluster's last document, else the built-in one]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
-    /// The loopback address of the proxy; the servers use the following ones. `auto` picks a free
-    /// block [default: the last address used, else 127.0.0.10]
+    /// The loopback address of a local cluster's proxy; the servers use the addresses after it. `auto` picks a free
+    /// range [default: the last address used, else 127.0.0.10]
     #[arg(long, value_name = "ADDRESS", value_parser = Address::parse)]
     pub(crate) address: Option<Address>,
 }
@@ -393,7 +393,7 @@ pub(crate) struct Document {
 pub(crate) struct Check {
     #[command(flatten)]
     pub(crate) document: Document,
-    /// List what to change before production use, with the fields to set
+    /// List production readiness issues instead, with the fields that fix them
     #[arg(long)]
     pub(crate) production: bool,
 }
@@ -401,20 +401,20 @@ pub(crate) struct Check {
 /// Arguments of `up`.
 #[derive(Args)]
 pub(crate) struct Up {
-    /// Do not apply the files in spec.settings
+    /// Do not apply the settings files listed in spec.settings
     #[arg(long)]
     pub(crate) without_settings: bool,
     #[command(flatten)]
     pub(crate) document: Document,
     #[command(flatten)]
     pub(crate) images: Images,
-    /// Take over existing objects with the same names that others created
+    /// Adopt existing Kubernetes objects that Vaultyard did not create
     #[arg(long, help_heading = KUBERNETES)]
     pub(crate) adopt: bool,
     /// Delete this ClusterRoleBinding once the cluster is ready, to drop an installer Job's permissions
     #[arg(long, value_name = "NAME", help_heading = KUBERNETES)]
     pub(crate) delete_binding: Option<String>,
-    /// Run in the background, and return when the cluster is ready
+    /// Run a local cluster in the background, and return when it is ready
     #[arg(long)]
     pub(crate) detach: bool,
     /// Internal: set by `--detach` on the background process
@@ -428,7 +428,7 @@ pub(crate) struct Up {
 /// Arguments of `plan`.
 #[derive(Args)]
 pub(crate) struct Plan {
-    /// The document [default: ./vaultyard.yaml if it exists, else the built-in cluster]
+    /// The cluster document [default: ./vaultyard.yaml, else a local cluster's last document, else the built-in one]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
@@ -436,7 +436,7 @@ pub(crate) struct Plan {
     /// Save the plan to a file, for `vaultyard apply FILE`
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
-    /// Plan as if `--adopt` were given to `apply`
+    /// Show the plan for `apply --adopt`
     #[arg(long)]
     pub(crate) adopt: bool,
     /// Exit with 3 if there are changes, and with 0 if there are none
@@ -454,15 +454,15 @@ pub(crate) fn detailed_exit_code(signals_changes: bool) -> ExitCode {
 /// Arguments of `apply`.
 #[derive(Args)]
 pub(crate) struct Apply {
-    /// A plan saved by `plan --out`. It is applied without confirmation, or refused if the cluster has changed since
+    /// A plan file from `plan --out`, to apply without confirmation; refused if the cluster has changed since
     #[arg(conflicts_with_all = ["file", "adopt"])]
     pub(crate) plan: Option<PathBuf>,
-    /// The document [default: ./vaultyard.yaml if it exists, else the built-in cluster]
+    /// The cluster document [default: ./vaultyard.yaml, else a local cluster's last document, else the built-in one]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) images: Images,
-    /// Take over existing objects with the same names that others created
+    /// Adopt existing Kubernetes objects that Vaultyard did not create
     #[arg(long)]
     pub(crate) adopt: bool,
     /// Do not ask for confirmation
@@ -478,7 +478,7 @@ pub(crate) struct Apply {
 /// Arguments of `upgrade`.
 #[derive(Args)]
 pub(crate) struct Upgrade {
-    /// The version, for example 2.7.2
+    /// The server version to upgrade to, for example 2.7.2
     #[arg(long, value_name = "VERSION", value_parser = Version::new)]
     pub(crate) to: Version,
     #[command(flatten)]
@@ -488,7 +488,7 @@ pub(crate) struct Upgrade {
 /// Options for changing the version.
 #[derive(Args)]
 pub(crate) struct Change {
-    /// The document [default: ./vaultyard.yaml if it exists, else the cluster's own document]
+    /// The document file to update [default: ./vaultyard.yaml if it exists, else only the cluster's stored document]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     #[command(flatten)]
@@ -506,7 +506,7 @@ pub(crate) struct Change {
 /// Options for the snapshot before a version change.
 #[derive(Args)]
 pub(crate) struct BeforeVersion {
-    /// Change the version without taking a snapshot first. This cannot be undone, so it asks twice
+    /// Skip the snapshot before a version change. The change then cannot be undone, and needs a second confirmation
     #[arg(long)]
     pub(crate) without_snapshot: bool,
 }
@@ -514,8 +514,8 @@ pub(crate) struct BeforeVersion {
 /// Arguments of `render`.
 #[derive(Args)]
 pub(crate) struct Render {
-    /// The document; for a systemd unit, its path on the host [default: the cluster that was last
-    /// started, with its document at /etc/vaultyard/NAME.yaml]
+    /// The cluster document, which a systemd unit refers to by this path [default for a unit: /etc/vaultyard/NAME.yaml,
+    /// where NAME is the cluster that was last started]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     /// Print the systemd template unit vaultyard@.service: vaultyard@NAME runs the cluster declared
@@ -524,15 +524,15 @@ pub(crate) struct Render {
     pub(crate) template: bool,
     #[command(flatten)]
     pub(crate) images: Images,
-    /// Print what an administrator must create beforehand: Google Cloud resources and roles, or
-    /// cluster-scoped Kubernetes objects
+    /// Print the resources that an administrator must create first: Google Cloud resources and roles, or cluster-scoped
+    /// Kubernetes objects
     #[arg(long, value_enum, value_name = "TOOL", help_heading = KUBERNETES)]
     pub(crate) prerequisites: Option<Tool>,
     /// Include a regional GKE cluster and its network in the Google Cloud prerequisites
     #[arg(long, requires = "prerequisites", conflicts_with_all = ["template", "definition"], help_heading = KUBERNETES)]
     pub(crate) cluster: bool,
-    /// Print the `VaultCluster` and `VaultSettings` CRDs and their roles. Apply them first, once for
-    /// all clusters. Deleting a CRD deletes all its objects
+    /// Print the `VaultCluster` and `VaultSettings` CRDs and their RBAC roles, which all clusters share. Apply them
+    /// first. Deleting a CRD deletes all its objects
     #[arg(long, conflicts_with_all = ["file", "prerequisites"], help_heading = KUBERNETES)]
     pub(crate) definition: bool,
 }
@@ -544,7 +544,7 @@ pub(crate) enum Tool {
     Gcloud,
     /// A Terraform configuration.
     Terraform,
-    /// Objects for kubectl, which only a cluster administrator may apply.
+    /// Manifests for a Kubernetes administrator to apply with kubectl.
     Kubernetes,
 }
 
@@ -560,7 +560,7 @@ pub(crate) struct Destroy {
     /// Also delete the unseal keys and the certificate authority
     #[arg(long, help_heading = KUBERNETES)]
     pub(crate) keys: bool,
-    /// Succeed if there is no cluster
+    /// Exit with 0 if the cluster does not exist
     #[arg(long, help_heading = KUBERNETES)]
     pub(crate) ignore_not_found: bool,
 }
@@ -568,7 +568,7 @@ pub(crate) struct Destroy {
 /// Arguments of `run`.
 #[derive(Args)]
 pub(crate) struct Run {
-    /// The document [default: the built-in cluster]
+    /// The cluster document [default: the built-in one]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     /// How long to wait until the cluster is ready
@@ -584,7 +584,7 @@ pub(crate) struct Run {
 pub(crate) struct Status {
     #[command(flatten)]
     pub(crate) output: Output,
-    /// Keep the status on screen until Ctrl-C
+    /// Show a live view of the status until Ctrl-C
     #[arg(long, short)]
     pub(crate) watch: bool,
 }
@@ -620,9 +620,9 @@ pub(crate) struct Binaries {
 /// Subcommands of `binaries`.
 #[derive(Subcommand)]
 pub(crate) enum BinariesAction {
-    /// Fetch a version into the state directory
+    /// Download an OpenBao binary into the state directory
     Fetch {
-        /// The version, for example 2.7.2
+        /// The OpenBao version, for example 2.7.2
         version: String,
     },
 }

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-/// Includes the commit if `make release` or `build.rs` provides it. Read only here, so that nothing else is recompiled.
+/// The version, with the commit if the build provides it. Defined here so that a new commit recompiles only this file.
 const VERSION: &str = match option_env!("VAULTYARD_VERSION") {
     Some(version) => version,
     None => env!("CARGO_PKG_VERSION"),

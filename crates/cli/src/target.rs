@@ -77,7 +77,7 @@ impl Images {
 }
 
 impl Registries {
-    /// Returns options that name no image.
+    /// Returns the registry and advisory options, without any image references.
     pub(crate) fn options(&self, advisories: &AdvisoryFolder) -> ImageOptions {
         ImageOptions {
             plain_http: self.plain_http.clone(),

@@ -1,7 +1,7 @@
 //! Adapts the servers' CPU request to GKE Autopilot, which refuses a required pod anti-affinity below a minimum.
 //!
-//! The refusal is the signal. Autopilot's API groups also exist on Standard clusters
-//! (GoogleCloudPlatform/anthos-service-mesh-packages#1366), whose servers must keep their requests and their pods.
+//! Autopilot is detected from that error, because its API groups also exist on Standard clusters
+//! (GoogleCloudPlatform/anthos-service-mesh-packages#1366), whose requests and pods must not change.
 
 use serde_json::Value;
 use vaultyard_model::cluster::Cpu;

@@ -17,15 +17,15 @@ pub enum ControllerError {
     /// The process is running in a pod that is not a server of the cluster.
     #[error("the pod {pod} is not a server of the cluster {cluster}")]
     Stranger {
-        /// The pod.
+        /// The pod name.
         pod: String,
-        /// The cluster.
+        /// The cluster name.
         cluster: ClusterName,
     },
     /// A file that Kubernetes mounts cannot be read.
-    #[error("{}: {error}", file.display())]
+    #[error("cannot read {}: {error}", file.display())]
     Unreadable {
-        /// The file.
+        /// The path of the mounted file.
         file: PathBuf,
         /// The cause.
         error: io::Error,
@@ -55,9 +55,9 @@ pub enum ControllerError {
          receives it within two minutes"
     )]
     NoProviderFile {
-        /// The Secret that should have it.
+        /// The Secret that lacks the entry.
         secret: Reference,
-        /// The name of the file.
+        /// The name of the missing entry.
         entry: String,
     },
     /// The proxies' root certificate is missing.

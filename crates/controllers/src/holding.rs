@@ -21,7 +21,7 @@ const ANSWER: Duration = Duration::from_secs(15);
 const TRY_AGAIN: Duration = Duration::from_secs(1);
 /// How long in-flight requests at the leader may take to finish. Held requests are not affected.
 const IN_FLIGHT: Duration = Duration::from_secs(8);
-/// The longest that a terminating server is excluded as leader: slightly more than its pod may take to stop.
+/// The maximum time that a terminating server is excluded as leader. It slightly exceeds the pod's shutdown time.
 const GOES: Duration = Duration::from_secs(90);
 
 /// The poll response that asks the proxy to hold requests.
@@ -35,7 +35,7 @@ pub(crate) const HELD: &str = "/held/";
 pub(crate) struct Holding {
     /// This proxy's name.
     pub(crate) proxy: String,
-    /// The server.
+    /// The server name.
     pub(crate) server: ServerName,
     /// Its pod's name in the cluster's DNS.
     pub(crate) host: String,

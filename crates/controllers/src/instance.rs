@@ -21,7 +21,7 @@ use vaultyard_target_kubernetes::{Api, Reference};
 /// The name of the entry in both Secrets.
 pub(crate) const ENTRY: &str = "instance";
 
-/// Returns the id in the entries of the CA. Without one, it adds the `published` id or a new one.
+/// Returns the instance ID from the CA's Secret entries. If it is missing, adds the `published` ID or a new one.
 pub(crate) fn ensure(
     entries: &mut Entries,
     published: Option<String>,

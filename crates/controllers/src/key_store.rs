@@ -96,7 +96,7 @@ enum KeyError {
     /// The key does not exist.
     #[error("{key} does not exist: either the cluster is not initialised yet, or the key was lost")]
     Absent {
-        /// Its Secret.
+        /// The Secret that should hold the key.
         key: String,
     },
     /// The key is missing, but the store holds keys that only it can decrypt.
@@ -106,15 +106,15 @@ enum KeyError {
          spec.keys.store to another location"
     )]
     Lost {
-        /// Its Secret.
+        /// The Secret that should hold the key.
         key: String,
-        /// The store that it decrypts.
+        /// The store that holds the encrypted keys.
         store: String,
     },
     /// The Secret does not hold a valid key.
     #[error("{key} does not hold a valid key-encryption key; restore it from a backup")]
     Damaged {
-        /// Its Secret.
+        /// The Secret with the invalid key.
         key: String,
     },
 }

@@ -28,9 +28,9 @@ use vaultyard_vault::{Client, Login};
 
 use crate::error::ControllerError;
 
-/// How long a login may take.
+/// The login timeout.
 const LOGIN: Duration = Duration::from_secs(5);
-/// How long the servers may take to elect a leader.
+/// The timeout for a leader election.
 const ELECTION: Duration = Duration::from_secs(10);
 
 /// The clients and stores that an unsealer uses for data operations.

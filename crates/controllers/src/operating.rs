@@ -159,7 +159,8 @@ impl OperationReconciler {
         self.kept.send_replace(Some(all));
     }
 
-    /// Checks approval here instead of in the controller, because the request could change before it runs.
+    /// Checks that the operation is approved. The controller cannot check this, because the request could change before
+    /// it runs.
     fn may_do(&self, work: &Work, now: Timestamp) -> Result<(), Failure> {
         if !work.needs_approval() {
             return Ok(());

@@ -19,7 +19,7 @@ use super::reviewer::{LIFETIME, Span};
 
 /// How often the token's age is checked.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// The files that accompany the token.
+/// The files that are copied along with the token.
 const BESIDE: [&str; 2] = ["ca.crt", "namespace"];
 
 /// The reconciler that refreshes the token files.
@@ -36,7 +36,7 @@ pub(super) struct OwnLogins {
 enum GiveError {
     #[error("{0}")]
     Token(#[from] ApiError),
-    #[error("{}: {source}", path.display())]
+    #[error("cannot access {}: {source}", path.display())]
     File { path: PathBuf, source: std::io::Error },
 }
 

@@ -39,7 +39,7 @@ pub struct ServerPod {
     pub(crate) cluster: Cluster,
     /// Whether the document is the built-in default.
     pub(crate) built_in: bool,
-    /// Which server this is.
+    /// The name of this pod's server.
     pub(crate) server: ServerName,
     /// The names of the cluster's objects.
     pub(crate) names: Names,

@@ -56,7 +56,7 @@ struct Prover {
 }
 
 impl Prover {
-    /// Runs forever.
+    /// Handles requests for temporary servers forever.
     async fn work(&self) {
         // A previous prover died with its server. The requester cannot continue with a different server, so report a
         // failure.

@@ -59,7 +59,7 @@ pub(crate) struct PublicReconcilers {
     of: Option<Cluster>,
     /// The record deletions that the user has approved.
     approved: watch::Sender<Option<String>>,
-    /// Whether the cluster is about to be deleted.
+    /// Whether the cluster's deletion has been requested.
     leaves: watch::Sender<bool>,
     task: JoinSet<()>,
 }

@@ -34,7 +34,7 @@ pub(super) const LIFETIME: Duration = Duration::from_secs(1200);
 const VERIFY_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
 /// The timeout for one renewal and login test.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// How long a login may take.
+/// The login timeout.
 const LOGIN: Duration = Duration::from_secs(5);
 /// The delay after a failed attempt.
 const AGAIN: SignedDuration = SignedDuration::from_secs(5);
@@ -75,7 +75,7 @@ pub(crate) struct Reviewer {
     observed: watch::Receiver<Option<Observed>>,
     /// The report of the access reconciler. No login works until it has finished.
     access: watch::Receiver<Report>,
-    /// The API server, as pods reach it.
+    /// The API server URL for pods.
     host: String,
     given: Option<Given>,
     /// The token for the test login, and its validity.

@@ -92,8 +92,8 @@ fn lacking(set: Option<&Value>, pods: &[Value], image: &str) -> Option<String> {
 /// The pod label in which the StatefulSet controller records the revision.
 pub(super) const REVISION: &str = "controller-revision-hash";
 
-/// The status reason for a missing pod. Only events give the cause, and the cluster controller may not read them,
-/// because they cover the whole namespace.
+/// The status reason for a missing pod. The cause is only in events, which the cluster controller may not read because
+/// access would cover the whole namespace.
 pub const NOT_CREATED: &str = "its pod has not been created";
 
 /// Returns the server image of a pod or pod template.

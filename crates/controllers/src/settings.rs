@@ -29,7 +29,7 @@ use self::status::Attempt;
 
 /// The poll interval for leadership and retries, which needs no request.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// The delay after the first failure doubles up to the longest.
+/// The initial retry delay. It doubles after each failure, up to the maximum.
 const FIRST_RETRY: Duration = Duration::from_secs(2);
 const LONGEST_RETRY: Duration = Duration::from_secs(300);
 

@@ -32,8 +32,8 @@ use vaultyard_vault::Client;
 use crate::error::ControllerError;
 use crate::{plugins, prover};
 
-/// The disk space needed, in snapshot sizes. The server holds the uploaded, the unpacked and the restored data, each
-/// about as large as the snapshot.
+/// The required disk space, as a multiple of the snapshot size. The server holds the uploaded, unpacked and restored
+/// data.
 const COPIES: u64 = 4;
 /// How long the prover may take to clean up a server.
 const GONE: Duration = Duration::from_secs(30);
@@ -60,9 +60,9 @@ pub(crate) struct ThrowAwayServer {
 
 /// The clients of the temporary server.
 pub(crate) struct Asked {
-    /// With the administrator's certificate.
+    /// A client with the administrator's certificate.
     pub(crate) administrator: Client,
-    /// With Vaultyard's certificate.
+    /// A client with Vaultyard's certificate.
     pub(crate) vaultyard: Client,
 }
 

@@ -71,11 +71,11 @@ pub(crate) struct Begun {
     /// The progress of this unsealer's last operation, and the snapshots on its volume.
     pub(crate) operation: watch::Receiver<Option<Progress>>,
     pub(crate) kept_snapshots: watch::Receiver<Option<Vec<Listed>>>,
-    /// The API server.
+    /// The Kubernetes API client.
     pub(crate) api: Api,
     /// Whether the key-encryption key is stored with the keys that it encrypts.
     pub(crate) key_beside_data: bool,
-    /// When the keys last unsealed which server.
+    /// The record of when the keys last unsealed each server.
     pub(crate) log: UnsealLog,
     /// The trusted CAs and the unsealer's own certificates.
     pub(crate) trusted: Trusted,

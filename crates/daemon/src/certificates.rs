@@ -36,7 +36,7 @@ use vaultyard_target_local::{Paths, ServerFolder};
 const IDLE_INTERVAL: Duration = Duration::from_secs(5);
 /// The poll interval while a certificate is not verified yet.
 const BUSY: Duration = Duration::from_millis(200);
-/// The poll interval while a server is down, which may last.
+/// The poll interval while a server is down, which can be a long time.
 const STOPPED: Duration = Duration::from_secs(1);
 /// The reconciler for all certificates of a local cluster.
 pub(crate) struct CertificateReconciler {
@@ -55,13 +55,13 @@ pub(crate) struct CertificateReconciler {
 
 /// A server with its certificate.
 pub struct ServerCertificate {
-    /// The server.
+    /// The server name.
     pub name: ServerName,
     /// The specification of its certificate.
     pub wanted: Wanted,
     /// The directory that holds the certificate.
     pub folder: ServerFolder,
-    /// Where it is served.
+    /// The address that serves the certificate.
     pub address: SocketAddr,
     /// The process to signal for a reload.
     pub host: Arc<dyn Host>,

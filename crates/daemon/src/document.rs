@@ -23,7 +23,7 @@ pub fn file_for(named: Option<&Path>, folder: &Path) -> Option<PathBuf> {
     named_or_default(named).filter(|_| named.is_some() || pipeline_directory(folder).is_none())
 }
 
-/// Returns the state directory of the pipeline, if this is that of one of its environments.
+/// Returns the pipeline's state directory, if this directory belongs to one of its environments.
 pub fn pipeline_directory(folder: &Path) -> Option<&Path> {
     let has_log = folder.with_extension("log").is_file();
     folder.parent().filter(|parent| has_log && parent.join("releases").is_dir())

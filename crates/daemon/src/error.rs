@@ -44,7 +44,7 @@ pub enum DaemonError {
     NotFetched {
         /// OpenBao or Vault.
         software: Software,
-        /// The version.
+        /// The required version.
         version: Version,
     },
     /// The server binary is neither installed nor fetchable.
@@ -52,7 +52,7 @@ pub enum DaemonError {
     NoProgram {
         /// OpenBao or Vault.
         software: Software,
-        /// The version.
+        /// The required version.
         version: Version,
         /// The binaries that were found but did not match, one per line.
         passed_over: String,
@@ -64,7 +64,7 @@ pub enum DaemonError {
     EndsWithLineBreak(PathBuf),
     /// A running cluster can apply only changes to its servers.
     #[error(
-        "the document changes more than the servers' number, version, plugins and configuration"
+        "a running cluster can change only its servers' number, version, plugins and configuration"
     )]
     BeyondServers,
     /// Changes that no cluster can apply, one per line.
@@ -78,9 +78,9 @@ pub enum DaemonError {
     /// The version change is not supported.
     #[error("cannot set spec.servers.version to {wanted}: {refused}")]
     VersionRefused {
-        /// The version.
+        /// The requested version.
         wanted: Version,
-        /// The reason.
+        /// The reason why the change is unsupported.
         refused: Refused,
     },
     /// The new version would skip some of the cluster's mounts.
@@ -91,11 +91,11 @@ pub enum DaemonError {
         "cannot restore a snapshot from {taken} into a cluster that declares {declared}: {refused}"
     )]
     SnapshotOfOtherVersion {
-        /// Its version.
+        /// The server version that took the snapshot.
         taken: Version,
         /// The version in the document.
         declared: Version,
-        /// The reason.
+        /// The reason why the versions are incompatible.
         refused: Refused,
     },
     /// The server rejects settings in the document.
@@ -103,7 +103,7 @@ pub enum DaemonError {
     SettingsRefused {
         /// OpenBao or Vault.
         software: Software,
-        /// The version.
+        /// The version that rejected the settings.
         version: Version,
         /// The settings and their errors, one per line.
         settings: String,
@@ -111,19 +111,19 @@ pub enum DaemonError {
     /// A file that a seal needs cannot be read.
     #[error("{field}: cannot read {}: {error}", file.display())]
     SealFileUnreadable {
-        /// The field that names it.
+        /// The document field that specifies the file.
         field: String,
-        /// The file.
+        /// The path of the file.
         file: PathBuf,
-        /// The cause.
+        /// The underlying I/O error.
         error: io::Error,
     },
     /// A token file contains more than the token.
     #[error("{field}: {} contains more than a token", file.display())]
     NotAToken {
-        /// The field that names it.
+        /// The document field that specifies the file.
         field: String,
-        /// The file.
+        /// The path of the token file.
         file: PathBuf,
     },
     /// The stored keys cannot be loaded with the new document's settings.
@@ -162,7 +162,7 @@ pub enum DaemonError {
         /// The outstanding problem.
         reason: String,
     },
-    /// Something that the administrator's login needs was deleted.
+    /// An auth method, role or policy that the administrator's login needs was deleted.
     #[error("cannot log in: {0}")]
     LoginDamaged(Missing),
     /// The cluster's phase is `Failed`.

@@ -27,11 +27,11 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// An administrator's login on the leader.
 pub struct LoggedIn {
-    /// The login.
+    /// The token and its TTL.
     pub login: Login,
-    /// The server.
+    /// The name of the leader.
     pub server: ServerName,
-    /// The client for it.
+    /// The client for the leader.
     pub client: Arc<Client>,
 }
 

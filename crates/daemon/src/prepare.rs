@@ -44,11 +44,11 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub struct Prepared {
     /// The desired state.
     pub(crate) document: Document,
-    /// Its files.
+    /// The cluster's state directory.
     pub state: StateDirectory,
-    /// Held as long as anything runs.
+    /// The lock on the state directory, held while the cluster runs.
     pub(crate) lock: Lock,
-    /// Where everything will listen.
+    /// The listen addresses of all components.
     pub(crate) layout: Layout,
     /// The server binary.
     pub program: PathBuf,
@@ -84,7 +84,7 @@ impl Prepared {
     }
 }
 
-/// Where a cluster is to be prepared.
+/// The location and resources for preparing a cluster.
 pub struct Site<'a> {
     /// The state directory.
     pub folder: &'a Path,
@@ -99,7 +99,7 @@ pub struct Site<'a> {
 }
 
 impl<'a> Site<'a> {
-    /// Returns a site that lasts only for this command.
+    /// Returns a site for a temporary cluster that lasts only for this command.
     pub fn throw_away(folder: &'a Path, binaries: PathBuf) -> Result<Self, Failure> {
         Ok(Self {
             folder,
@@ -263,7 +263,7 @@ pub fn first(layout: &Layout) -> Ipv4Addr {
 /// Whether a cluster's addresses can still change.
 #[derive(Clone, Copy)]
 pub enum Addresses {
-    /// It is new.
+    /// The cluster is new, so its addresses can change.
     Open,
     /// It has run before, so its addresses are fixed.
     Kept,
@@ -308,7 +308,7 @@ pub fn refuse_change(
     local_change::refuse_at_rest(state, &old.cluster, new, moved).map(drop)
 }
 
-/// A directory that is in use is a failure, not bad input.
+/// Classifies an error from locking the state directory. A directory in use is a failure, not bad input.
 fn not_taken(error: StateError) -> Failure {
     match error {
         StateError::InUse { .. } => failed(DaemonError::InUse(error)),

@@ -39,7 +39,7 @@ use super::{change, login, plugins, settings, snapshots};
 use crate::address::Address;
 use crate::error::DaemonError;
 
-/// See [`loss::is_lost`].
+/// Returns whether the cluster's data is lost; see [`loss::is_lost`].
 async fn is_lost(known: &LocalState, status: &api::Status) -> Result<bool, Failure> {
     let mut servers = Vec::new();
     for (server, client) in &login::clients(known)? {
@@ -142,7 +142,7 @@ pub fn declare_rollback(old: &LocalState, record: &VersionChange) -> Result<(), 
     old.state.keep_version_change(record).map_err(failed)
 }
 
-/// Returns the declared version, if it can follow the snapshot's version.
+/// Returns the declared version, if it can read data from the snapshot's version.
 fn declared_after(known: &LocalState, header: &Header) -> Result<Version, Failure> {
     let servers = &known.document.cluster.servers;
     let taken = Version::new(&header.version).map_err(bad_input)?;

@@ -56,7 +56,7 @@ pub(crate) struct LocalRollout {
     pub(crate) members: watch::Receiver<Members>,
     /// Vaultyard's own authenticated access to the cluster.
     pub(crate) operator: Arc<dyn Operator>,
-    /// Holds requests.
+    /// The proxy, which holds requests during a leader change.
     pub(crate) proxy: Handle,
     /// The key storage, and the report of the key check.
     pub(crate) key_storage: (KeyStorage, watch::Receiver<Report>),
@@ -72,7 +72,7 @@ pub(crate) struct LocalRollout {
     pub(crate) generation: watch::Receiver<u64>,
     /// The clock.
     pub(crate) clock: Arc<dyn Clock>,
-    /// Fault points.
+    /// The fault injection hook.
     pub(crate) faults: Arc<dyn FaultHook>,
 }
 
@@ -197,8 +197,8 @@ impl Rollout for LocalRollout {
         self.have(desired_servers, &what).await
     }
 
-    /// Recording the lower count is the commit point. After a crash before it, all servers are started again. After
-    /// a crash following it, this server's files are deleted.
+    /// Removes a server. Recording the lower count is the commit point: after a crash before it, all servers are
+    /// started again; after a later crash, this server's files are deleted.
     async fn remove(&self, server: &ServerName) -> Result<(), HostError> {
         let what = format!("remove {server}");
         let not_now = |why: &str| refused(&what, why.to_owned());

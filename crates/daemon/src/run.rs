@@ -19,7 +19,7 @@ pub enum Outcome {
     Ready(Box<Status>),
     /// A stop was requested.
     Stop,
-    /// It is not ready, but it has a leader and serves clients. Stopping it would make that worse.
+    /// The cluster is not ready, but has a leader and serves clients, so it keeps running.
     Degraded(Failure),
 }
 

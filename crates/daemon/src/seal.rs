@@ -36,7 +36,7 @@ pub fn refuse_unusable(cluster: &Cluster) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The server treats every byte of the file as the token.
+/// Refuses a token file with extra content, because the server treats every byte as part of the token.
 fn refuse_more_than_a_token(field: &str, path: &Path, content: &[u8]) -> Result<(), Failure> {
     if !content.is_empty() && content.iter().all(u8::is_ascii_graphic) {
         return Ok(());

@@ -48,11 +48,11 @@ pub async fn take(
 /// An existing local cluster, as described by its state directory.
 #[derive(Clone)]
 pub struct LocalState {
-    /// Its files.
+    /// The cluster's state directory.
     pub state: StateDirectory,
     /// The last applied document.
     pub document: Document,
-    /// Its addresses.
+    /// The cluster's listen addresses.
     pub layout: Layout,
 }
 

@@ -37,11 +37,11 @@ pub struct Approvers {
 /// One line of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Approver {
-    /// Its number, from 1.
+    /// The line number, starting at 1.
     pub(crate) line: usize,
     /// The principals that are not patterns.
     pub(crate) names: Vec<String>,
-    /// The same number for all keys of one person.
+    /// The index of the key's owner, shared by all their keys.
     pub(crate) person: usize,
     /// The principal patterns, in lowercase.
     patterns: Patterns,
@@ -51,13 +51,13 @@ pub(crate) struct Approver {
     key: KeyData,
 }
 
-/// Why a file cannot be used.
+/// An invalid approvers file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ApproversError {
-    /// It is too long.
+    /// The file exceeds the size limit.
     #[error("the approvers file has {bytes} bytes; at most {MOST_BYTES} are allowed")]
     TooLong {
-        /// The actual size.
+        /// The actual size, in bytes.
         bytes: usize,
     },
     /// One or more lines are invalid.
@@ -70,10 +70,10 @@ fn list(faults: &[LineError]) -> String {
 }
 
 impl Approvers {
-    /// Reads the text of a file.
+    /// Parses an approvers file.
     ///
     /// # Errors
-    /// All errors in all lines.
+    /// Fails if the file is too large or has invalid lines. The error lists all of them.
     pub fn read(text: &str) -> Result<Self, ApproversError> {
         if text.len() > MOST_BYTES {
             return Err(ApproversError::TooLong { bytes: text.len() });
@@ -102,7 +102,7 @@ impl Approvers {
         self.lines_of(key).find_map(|it| it.names.first()).map(String::as_str)
     }
 
-    /// All lines.
+    /// Returns all entries.
     pub(crate) fn lines(&self) -> impl Iterator<Item = &Approver> {
         self.keys.iter()
     }
@@ -141,17 +141,17 @@ impl Approver {
         self.namespaces.as_ref().is_none_or(|it| it.match_text(namespace))
     }
 
-    /// Whether the key is valid already at this time.
+    /// Returns whether the key's validity period has started by this time.
     pub(crate) fn has_begun(&self, at: Timestamp) -> bool {
         self.valid_after.is_none_or(|begin| begin <= at)
     }
 
-    /// The last moment at which the key is valid, if there is one.
+    /// Returns the last moment at which the key is valid, if it expires.
     pub(crate) fn valid_before(&self) -> Option<Timestamp> {
         self.valid_before
     }
 
-    /// Whether the key is still valid at this time.
+    /// Returns whether the key has not expired at this time.
     pub(crate) fn has_not_ended(&self, at: Timestamp) -> bool {
         self.valid_before.is_none_or(|end| at <= end)
     }
@@ -173,7 +173,7 @@ fn number_persons(keys: &mut [Approver]) {
     }
 }
 
-/// The first line of the person to whom the line `at` belongs.
+/// Returns the first line of the person to whom the line `at` belongs.
 fn first_of(parents: &mut [usize], mut at: usize) -> usize {
     while parents[at] != at {
         // Path compression.

@@ -20,7 +20,7 @@ pub struct Digest(String);
 pub struct NoDigest;
 
 impl Digest {
-    /// The digest of these bytes.
+    /// Computes the digest of these bytes.
     #[must_use]
     pub fn compute(bytes: &[u8]) -> Self {
         Self::from_sum(digest(&SHA256, bytes).as_ref())
@@ -84,7 +84,7 @@ impl<'de> Deserialize<'de> for Digest {
     }
 }
 
-/// The canonical text of a value.
+/// Returns the canonical JSON text of a value.
 ///
 /// # Errors
 /// If the value cannot be represented in JSON, such as a map with non-string keys.

@@ -56,7 +56,7 @@ pub struct Stage {
     pub goes_on: bool,
 }
 
-/// See [`Stage::next`].
+/// The next action in an environment; see [`Stage::next`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Next {
     /// Nothing to do: the environment has the release.
@@ -71,7 +71,7 @@ pub enum Next {
     Recheck(ClusterName),
     /// Stop managing the environment.
     Remove,
-    /// Wait.
+    /// Wait, for the given reason.
     Wait(Why),
 }
 

@@ -1,4 +1,4 @@
-//! The cluster that an environment is, so that a release is never deployed to another one.
+//! The identity of an environment's cluster, which prevents deploying a release to the wrong cluster.
 
 use std::fmt;
 
@@ -67,7 +67,7 @@ impl fmt::Display for Place {
 /// A place, and the cluster instance there.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
-    /// The place.
+    /// The cluster's location.
     pub place: Place,
     /// Empty if there is no cluster. On Kubernetes there are two ids, because a cluster of an earlier version has no
     /// instance id, and a `VaultCluster` can be recreated with another UID.

@@ -19,7 +19,7 @@ pub use entry::{Approved, Entry, Event, FORMAT, Proposal};
 pub use environment_state::{Cause, EnvironmentState, Interrupted, Refusal, Step};
 pub use signature::{NotSigned, Untrusted};
 
-/// How far the clock may go back between two lines. NTP corrections are far smaller.
+/// The maximum backward clock jump between two lines. NTP corrections are far smaller.
 pub const TOLERANCE: SignedDuration = SignedDuration::from_mins(5);
 
 /// An invalid log.
@@ -36,9 +36,9 @@ pub enum LogError {
     /// The log was modified outside Vaultyard or corrupted on disk.
     #[error("line {line} {problem}")]
     Broken {
-        /// Counted from 1.
+        /// The line number, starting at 1.
         line: u64,
-        /// What is wrong with it.
+        /// The error in that line.
         problem: Problem,
     },
 }
@@ -187,7 +187,7 @@ impl Log {
         Ok((entry, line))
     }
 
-    /// All entries, the oldest first.
+    /// Returns all entries, oldest first.
     #[must_use]
     pub fn entries(&self) -> &[Entry] {
         &self.entries

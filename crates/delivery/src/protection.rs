@@ -43,7 +43,7 @@ pub struct Protection {
     accepted: Vec<(Digest, Timestamp)>,
 }
 
-/// What a permit allows.
+/// The document, settings and images that a permit allows.
 #[derive(Debug, PartialEq)]
 pub struct Permitted {
     /// The document of the cluster.

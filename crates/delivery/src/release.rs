@@ -8,9 +8,9 @@ use serde_json::Value;
 
 use crate::canonical::{self, Digest};
 
-/// The format of releases that this version writes and reads.
+/// The format version of releases.
 pub const FORMAT: u8 = 1;
-/// The maximum size of a release.
+/// The maximum release size, in bytes.
 pub const MOST_BYTES: usize = 4 * 1024 * 1024;
 /// Canonical JSON uses JavaScript numbers, which lose precision beyond 2^53. Two different documents could then have
 /// the same digest.
@@ -91,7 +91,7 @@ pub struct Content {
 pub struct Verdict {
     /// The image with its digest, or the binary with its version.
     pub of: String,
-    /// Why it is refused; `None` where it has passed.
+    /// The reason why the policy refuses it; `None` if it passed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
     /// How many vulnerabilities it has, by severity.
@@ -128,16 +128,16 @@ pub struct Policy {
 /// An invalid release.
 #[derive(Debug, thiserror::Error)]
 pub enum ReleaseError {
-    /// It is too long.
+    /// The release exceeds the size limit.
     #[error("the release has {bytes} bytes; at most {MOST_BYTES} are allowed")]
     TooLong {
-        /// The actual size.
+        /// The actual size, in bytes.
         bytes: usize,
     },
     /// Another version of Vaultyard wrote it.
     #[error("the release has format {found}, but this version of Vaultyard supports only {FORMAT}")]
     Format {
-        /// Its format.
+        /// The release's format version.
         found: u64,
     },
     /// The text is malformed or incomplete.
@@ -153,7 +153,7 @@ pub enum ReleaseError {
     Number {
         /// The path of the field.
         place: String,
-        /// As it was given.
+        /// The number as it was written.
         number: String,
     },
 }
@@ -175,7 +175,7 @@ impl Release {
     /// Returns the canonical text, from which the digest is computed.
     ///
     /// # Errors
-    /// When [`Release::read`] would not give back the same release.
+    /// Fails if the text would not round-trip through [`Release::read`].
     pub fn text(&self) -> Result<String, ReleaseError> {
         if self.format != FORMAT {
             return Err(ReleaseError::Format { found: self.format.into() });
@@ -188,7 +188,7 @@ impl Release {
     /// Returns the digest that identifies the release.
     ///
     /// # Errors
-    /// Those of [`Release::text`].
+    /// Fails if [`Release::text`] fails.
     pub fn digest(&self) -> Result<Digest, ReleaseError> {
         Ok(Digest::compute(self.text()?.as_bytes()))
     }
@@ -196,7 +196,7 @@ impl Release {
     /// Returns the display name: the pipeline name and the short digest.
     ///
     /// # Errors
-    /// Those of [`Release::text`].
+    /// Fails if [`Release::text`] fails.
     pub fn name(&self) -> Result<String, ReleaseError> {
         Ok(format!("{}-{}", self.pipeline, self.digest()?.short()))
     }
@@ -218,7 +218,7 @@ impl Release {
 /// Returns the digest by which a release refers to compiled settings: that of their [`exact_text`].
 ///
 /// # Errors
-/// Those of [`exact_text`].
+/// Fails if [`exact_text`] fails.
 pub fn settings_digest(settings: &impl Serialize) -> Result<Digest, ReleaseError> {
     Ok(Digest::compute(exact_text(settings)?.as_bytes()))
 }

@@ -73,7 +73,7 @@ impl Source {
         }
     }
 
-    /// Returns whether this checkout, which has the same content as `recorded`, shows its history better.
+    /// Returns whether this checkout, which has the same content as `recorded`, has a more complete history.
     #[must_use]
     pub fn improves_on(&self, recorded: &Self, ancestry: Ancestry) -> bool {
         // In a shallow clone, an unrelated commit appears to have changed every file.

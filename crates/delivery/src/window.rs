@@ -8,13 +8,13 @@ use vaultyard_model::pipeline::{Environment, Freeze, Window};
 /// Why an environment may not change now.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct Closed {
-    /// The reason.
+    /// The window or freeze that blocks changes.
     pub because: Because,
     /// The next time that changes are allowed, if any.
     pub opens: Option<Timestamp>,
 }
 
-/// See [`Closed::because`].
+/// The cause of a [`Closed`] environment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Because {
     /// It has windows, and none is open.
@@ -42,7 +42,7 @@ impl fmt::Display for Closed {
 /// Checks whether the environment may change at `now`. Windows and freezes include their start and exclude their end.
 ///
 /// # Errors
-/// [`Closed`] with the reason and the next opening. A freeze takes precedence over a window.
+/// Fails with [`Closed`], which has the reason and the next opening. A freeze takes precedence over a window.
 pub fn may_change(environment: &Environment, now: Timestamp) -> Result<(), Closed> {
     let opens = next_open(environment, now);
     if opens == Some(now) {

@@ -8,19 +8,19 @@ use hickory_proto::serialize::binary::{BinDecodable, BinDecoder, BinEncoder};
 
 use crate::zone::{LookupResult, Zone};
 
-/// The largest UDP payload that is sent or advertised. It avoids fragmentation on common networks.
+/// The maximum UDP payload size, in bytes. It avoids fragmentation on common networks.
 const MAX_DATAGRAM: u16 = 1_232;
 /// The largest UDP payload for a client without EDNS (RFC 1035, section 4.2.1).
 const MIN_DATAGRAM: u16 = 512;
-/// Requests with more records than this are rejected without being parsed.
+/// The maximum number of records in a request. Larger requests are rejected without being parsed.
 const MAX_RECORDS: usize = 16;
 
 /// The transport of a request, which limits the size of its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Transport {
-    /// UDP.
+    /// A UDP datagram.
     Udp,
-    /// TCP.
+    /// A TCP connection.
     Tcp,
 }
 

@@ -26,13 +26,13 @@ pub const DEFAULT_TTL: u32 = 300;
 /// A desired record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
-    /// The name.
+    /// The record's DNS name.
     pub name: RecordName,
     /// The record type.
     pub kind: RecordKind,
     /// The TTL in seconds, or `None` to keep the existing one.
     pub ttl: Option<u32>,
-    /// The values.
+    /// The record data, such as IP addresses or a CNAME target.
     pub values: BTreeSet<String>,
     /// The source resource, such as `ingress/vault/vault`.
     pub resource: String,
@@ -61,7 +61,7 @@ impl Wanted {
 pub struct Rules<'a> {
     /// Our owner id in ownership records.
     pub owner: &'a str,
-    /// Which cluster instance we are; `None` plans by the owner id alone, as external-dns does.
+    /// This cluster instance. With `None`, ownership depends only on the owner id, as in external-dns.
     pub instance: Option<&'a Instance>,
     /// The kinds of change that are applied automatically.
     pub policy: DnsPolicy,
@@ -74,7 +74,7 @@ pub struct Rules<'a> {
 /// The planned changes to a zone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Plan {
-    /// One for each name that changes, sorted.
+    /// One step for each name that changes, sorted.
     pub steps: Vec<Step>,
     /// The changes that are withheld, with reasons.
     pub withheld: Vec<Withheld>,
@@ -106,11 +106,11 @@ impl Step {
 /// A record whose change is withheld.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Withheld {
-    /// Its name.
+    /// The record's DNS name.
     pub name: RecordName,
-    /// Its type.
+    /// The record type.
     pub kind: RecordKind,
-    /// The reason.
+    /// The reason the change is withheld.
     pub why: String,
 }
 

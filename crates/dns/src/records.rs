@@ -31,7 +31,7 @@ pub const MOVING_TTL: u32 = 1;
 /// The cluster state from which records are computed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Facts {
-    /// The zone.
+    /// The zone's DNS name.
     pub zone: DnsName,
     /// The host name that clients use. It is in the zone.
     pub host: DnsName,
@@ -41,7 +41,7 @@ pub struct Facts {
     pub proxy: SocketAddr,
     /// The servers and their API addresses, by ordinal.
     pub servers: Vec<Server>,
-    /// The leader.
+    /// The current leader, if any.
     pub leader: Option<ServerName>,
     /// The unsealed standbys.
     pub standbys: Vec<ServerName>,
@@ -55,7 +55,7 @@ pub struct Records {
     pub(crate) primary: Name,
     /// The mailbox that is named in the SOA.
     pub(crate) mailbox: Name,
-    /// Every name that exists, also those without records.
+    /// The records by name, including names that have none.
     pub(crate) names: BTreeMap<Name, Vec<Record>>,
 }
 
@@ -71,9 +71,9 @@ pub struct Record {
 /// The data of a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Data {
-    /// A or AAAA.
+    /// An A or AAAA record.
     Address(IpAddr),
-    /// NS.
+    /// An NS record.
     NameServer(Name),
     /// SRV, with priority and weight 0, because the targets are unordered.
     Service {
@@ -99,7 +99,7 @@ impl fmt::Display for Data {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the name {name} is longer than DNS allows; choose a shorter zone")]
 pub struct NameTooLong {
-    /// The name.
+    /// The name that is too long.
     pub name: String,
 }
 

@@ -26,7 +26,7 @@ const MAX_CONNECTIONS: usize = 256;
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout while more than half of the connection slots are in use, to evict idle clients.
 const TIMEOUT_WHEN_BUSY: Duration = Duration::from_millis(500);
-/// More tasks than this do not read from one socket any faster.
+/// The maximum number of tasks that read the UDP socket. More do not increase throughput.
 const MAX_UDP_TASKS: usize = 4;
 /// The delay after a socket error, so that a persistent error does not cause a busy loop.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -37,9 +37,9 @@ const REQUEST_BYTES: usize = 4_096;
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {transport} {address}")]
 pub struct BindError {
-    /// `UDP` or `TCP`.
+    /// The transport: `UDP` or `TCP`.
     pub transport: &'static str,
-    /// The address.
+    /// The requested listen address.
     pub address: SocketAddr,
     /// The OS error.
     pub source: io::Error,

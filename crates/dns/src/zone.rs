@@ -44,13 +44,13 @@ pub(crate) struct Set {
 /// The result of a lookup.
 #[derive(Debug)]
 pub(crate) enum LookupResult<'a> {
-    /// These records.
+    /// The matching record set.
     Set(&'a Set),
     /// The name has no records of this type. The SOA sets the negative caching TTL.
     NoData(&'a [rr::Record]),
     /// Neither the name nor any name below it exists (RFC 8020).
     NoName(&'a [rr::Record]),
-    /// Another zone's name.
+    /// The name is outside this zone.
     NotOurs,
 }
 

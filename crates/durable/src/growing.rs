@@ -24,7 +24,7 @@ pub const AUDIT: Limit = Limit { bytes: 64 << 20, keep: 3 };
 /// since the last rotation.
 ///
 /// # Errors
-/// An I/O error. The writer keeps using its current file.
+/// Fails on an I/O error. The writer keeps using its current file.
 pub fn set_aside(path: &Path, limit: Limit) -> io::Result<bool> {
     match length(path)? {
         Some(length) if length > limit.bytes => {}
@@ -41,7 +41,7 @@ pub fn set_aside(path: &Path, limit: Limit) -> io::Result<bool> {
 /// Returns a reader over the last rotated file followed by the current one, which may be nearly empty.
 ///
 /// # Errors
-/// An I/O error. A missing file counts as empty.
+/// Fails on an I/O error. A missing file counts as empty.
 pub fn recent(path: &Path) -> io::Result<impl Read + use<>> {
     let open = |path: &Path| -> io::Result<Box<dyn Read>> {
         Ok(match absent(File::open(path))? {

@@ -28,7 +28,7 @@ const TEMPORARY: &str = ".new";
 /// file is only as durable as its path.
 ///
 /// # Errors
-/// An I/O error.
+/// Fails if a directory cannot be created or synced.
 pub fn make_private_folder(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         return Ok(());
@@ -46,7 +46,7 @@ pub fn make_private_folder(path: &Path) -> io::Result<()> {
 /// Creates a file with mode [`PRIVATE`]. Returns `false`, leaving the file unchanged, if it already exists.
 ///
 /// # Errors
-/// An I/O error.
+/// Fails if the file cannot be written or synced.
 pub fn create(path: &Path, bytes: &[u8]) -> io::Result<bool> {
     let mut file = Unnamed::beside(path)?;
     file.write_all(bytes)?;
@@ -56,7 +56,7 @@ pub fn create(path: &Path, bytes: &[u8]) -> io::Result<bool> {
 /// Atomically creates or replaces a file with this mode.
 ///
 /// # Errors
-/// An I/O error. The old file is unchanged.
+/// Fails on an I/O error. The old file is unchanged.
 pub fn replace(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     replace_together(&[(path, bytes, mode)])
 }
@@ -64,7 +64,7 @@ pub fn replace(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
 /// Like [`replace`], but skips the write if the file already has this content, so that it works on a full disk.
 ///
 /// # Errors
-/// As [`replace`].
+/// Fails under the same conditions as [`replace`].
 pub fn keep(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     match read(path) {
         Ok(Some(present)) if present == bytes => Ok(()),
@@ -76,7 +76,7 @@ pub fn keep(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
 /// reader sees a mix of old and new files only between the renames.
 ///
 /// # Errors
-/// An I/O error. If one file cannot be written, all are unchanged.
+/// Fails on an I/O error. If one file cannot be written, all are unchanged.
 pub fn replace_together(files: &[(&Path, &[u8], u32)]) -> io::Result<()> {
     let staged = files.iter().map(|(path, bytes, mode)| stage(path, bytes, *mode));
     let staged = staged.collect::<io::Result<Vec<_>>>()?;
@@ -89,7 +89,7 @@ pub fn replace_together(files: &[(&Path, &[u8], u32)]) -> io::Result<()> {
 /// Durably renames a complete file, replacing any file at `to`.
 ///
 /// # Errors
-/// An I/O error.
+/// Fails if the rename or a sync fails.
 pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)?;
     sync_folder_of(to)
@@ -98,7 +98,7 @@ pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
 /// Removes a file if it exists.
 ///
 /// # Errors
-/// An I/O error.
+/// Fails if the file exists but cannot be removed.
 pub fn remove(path: &Path) -> io::Result<()> {
     match absent(fs::remove_file(path))? {
         Some(()) => sync_folder_of(path),
@@ -109,7 +109,7 @@ pub fn remove(path: &Path) -> io::Result<()> {
 /// Reads a file. Returns `None` if it does not exist.
 ///
 /// # Errors
-/// An I/O error.
+/// Fails if the file exists but cannot be read.
 pub fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
     absent(fs::read(path))
 }
@@ -118,7 +118,7 @@ pub fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
 /// earlier, so its contents were lost.
 ///
 /// # Errors
-/// An I/O error.
+/// Fails if the directory is missing or the file cannot be read.
 pub fn read_in_existing_dir(path: &Path) -> io::Result<Option<Vec<u8>>> {
     let found = read(path)?;
     match path.parent() {
@@ -133,7 +133,7 @@ pub fn read_in_existing_dir(path: &Path) -> io::Result<Option<Vec<u8>>> {
 /// Maps a `NotFound` error to `None`.
 ///
 /// # Errors
-/// Every other error.
+/// Returns any other error unchanged.
 pub fn absent<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Ok(found) => Ok(Some(found)),

@@ -18,7 +18,7 @@ impl Unnamed {
     /// Creates an empty file in the directory of its final `path`.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the temporary file cannot be created.
     pub fn beside(path: &Path) -> io::Result<Self> {
         Ok(Self { file: temporary(path, PRIVATE)?, path: path.to_owned() })
     }
@@ -26,7 +26,7 @@ impl Unnamed {
     /// Syncs the file and gives it its name. Returns `false`, leaving the other file unchanged, if the name is taken.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the file cannot be synced or moved into place.
     pub fn create(self) -> io::Result<bool> {
         self.file.as_file().sync_all()?;
         match self.file.persist_noclobber(&self.path) {

@@ -26,7 +26,7 @@ pub struct Storage {
 }
 
 impl Storage {
-    /// Starts it at this address, with both buckets empty.
+    /// Starts the emulator at this address, with both buckets empty.
     ///
     /// # Panics
     /// When it cannot be started.
@@ -34,7 +34,7 @@ impl Storage {
         Self::start_at(reserve(ip), &[BUCKET, DATA_BUCKET]).await
     }
 
-    /// Starts it on this port, with these empty buckets.
+    /// Starts the emulator on this port, with these empty buckets.
     ///
     /// # Panics
     /// When it cannot be started.

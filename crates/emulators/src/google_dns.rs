@@ -20,7 +20,7 @@ struct State {
     zones_path: String,
     sets: Vec<Value>,
     changes: usize,
-    /// How often all sets were read.
+    /// The number of full record set listings.
     reads: usize,
     /// The only zone that the caller has a role on, if it has none on the project.
     granted: Option<&'static str>,
@@ -35,12 +35,12 @@ pub struct FakeCloudDns {
 }
 
 impl FakeCloudDns {
-    /// Starts it on this machine.
+    /// Starts the service on loopback.
     pub async fn start() -> Self {
         Self::start_at((Ipv4Addr::LOCALHOST, 0).into(), "p", None).await
     }
 
-    /// Starts it on this address for another project. `name_server` must listen on port 53.
+    /// Starts the service on this address for another project. `name_server` must listen on port 53.
     pub async fn start_at(address: SocketAddr, project: &str, name_server: Option<Bind>) -> Self {
         let zones_path = format!("/dns/v1/projects/{project}/managedZones");
         let state = Arc::new(Mutex::new(State { zones_path, name_server, ..State::default() }));
@@ -61,7 +61,7 @@ impl FakeCloudDns {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).granted = Some(zone);
     }
 
-    /// How often all records were read.
+    /// Returns the number of full record set listings.
     pub fn reads(&self) -> usize {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).reads
     }

@@ -22,11 +22,11 @@ pub const KEY: &str = "projects/p/locations/europe-west4/keyRings/vault/cryptoKe
 /// A fault to inject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// Cipher and plain texts change after their checksum was taken.
+    /// Ciphertexts and plaintexts are corrupted after their checksum is computed.
     ChangesBytes,
-    /// It does not report that it verified the request's checksums.
+    /// Responses do not confirm that the request's checksums were verified.
     VerifiesNothing,
-    /// It reports that another key was used.
+    /// Responses report that a different key was used.
     UsesAnotherKey,
 }
 
@@ -50,7 +50,7 @@ pub struct FakeKms {
 }
 
 impl FakeKms {
-    /// Starts it on this machine.
+    /// Starts the service on loopback.
     pub async fn start() -> Self {
         Self::start_at((Ipv4Addr::LOCALHOST, 0).into(), &[KEY]).await
     }

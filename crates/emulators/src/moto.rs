@@ -8,7 +8,7 @@ use crate::process::{self, Process};
 
 /// The name of the bucket, which each test creates.
 pub const BUCKET: &str = "vault-keys";
-/// The region that everything is in.
+/// The region of all emulated resources.
 pub const REGION: &str = "eu-central-1";
 
 /// Returns a dummy `authorization` header. The emulator routes by the service name in it and verifies nothing.
@@ -26,7 +26,7 @@ pub struct Moto {
 }
 
 impl Moto {
-    /// Starts it at this address, with nothing in it.
+    /// Starts an empty emulator at this address.
     ///
     /// # Panics
     /// When it cannot be started.

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use crate::port::reserve;
 use crate::process::Process;
 
-/// The key of its API.
+/// The API key.
 pub const KEY: &str = "key-of-the-test";
 
 /// An authoritative server for one zone. It stops when dropped.
@@ -62,7 +62,7 @@ impl PowerDns {
         Self { address, api: format!("http://{api}"), folder, _process: process }
     }
 
-    /// The file with the key of its API.
+    /// Returns the path of the API key file.
     pub fn key_file(&self) -> PathBuf {
         self.folder.path().join("api.key")
     }

@@ -15,7 +15,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 pub(crate) struct Process(Child);
 
 impl Process {
-    /// Starts it, and waits until it answers.
+    /// Starts the process and waits until it responds.
     pub(crate) async fn start(mut command: Command, address: SocketAddr) -> Self {
         let child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
         let process = Self(child);

@@ -12,7 +12,7 @@ use crate::process::Process;
 
 /// The user name, if authentication is enabled.
 pub const USER: &str = "tester";
-/// The password.
+/// The password, if authentication is enabled.
 pub const PASSWORD: &str = "password-of-the-test";
 /// The password's htpasswd hash, with the minimum bcrypt cost.
 const HASH: &str = "$2y$04$abcdefghijklmnopqrstuuiCLxrMXrqX/R6PGqoMOjmYNI7I5XfIG";

@@ -1,4 +1,4 @@
-//! An HTTP service of a test, on a free port.
+//! An HTTP server for tests, on a free port.
 
 use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -17,7 +17,7 @@ use tokio::task::JoinHandle;
 /// A response of the service.
 pub type HttpResponse = Response<Full<Bytes>>;
 
-/// A service that answers until it is dropped.
+/// An HTTP server that runs until it is dropped.
 #[derive(Debug)]
 pub struct Service {
     /// The base URL.

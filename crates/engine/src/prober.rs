@@ -38,7 +38,7 @@ struct Asked {
     leader: ServerName,
     /// When the first of the consecutive unanswered reads timed out, and their number.
     silence: Option<(Instant, u32)>,
-    /// The same for reads that failed with a server error.
+    /// The start and number of consecutive reads that failed with a server error.
     failures: Option<(Instant, u32)>,
     peers: Option<Vec<Peer>>,
     /// The number of consecutive failures to fetch the peers.

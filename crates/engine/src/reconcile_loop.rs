@@ -18,7 +18,7 @@ use crate::reports::ReportReceiver;
 pub struct Running {
     /// The tasks. They exit only after `stop` is set and their current round is finished.
     pub tasks: JoinSet<()>,
-    /// Stops all of them.
+    /// The signal that stops all tasks.
     pub stop: watch::Sender<bool>,
     /// Their reports.
     pub report_receivers: Vec<ReportReceiver>,

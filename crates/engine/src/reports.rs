@@ -11,7 +11,7 @@ use vaultyard_plan::reconcilers::{self, Row};
 /// The reports of one reconciler.
 #[derive(Clone)]
 pub struct ReportReceiver {
-    /// The reconciler.
+    /// The reconciler's row in the reconciler table.
     pub row: &'static Row,
     /// Its server, if one runs per server.
     pub server: Option<ServerName>,

@@ -41,7 +41,7 @@ const BUSY: Duration = Duration::from_millis(25);
 /// The backoff divisor: the interval is the time since the last change divided by this.
 const LOOKS: u32 = 20;
 
-/// Everything the watcher needs; [`run`](Self::run) it on a task.
+/// The watcher's inputs and outputs. Call [`run`](Self::run) on a task.
 pub struct Watcher {
     /// The desired state.
     pub cluster: watch::Receiver<Cluster>,
@@ -49,9 +49,9 @@ pub struct Watcher {
     pub target: &'static str,
     /// The URL clients use.
     pub url: String,
-    /// Where the servers are.
+    /// The servers' zones and addresses.
     pub sites: Vec<Site>,
-    /// The servers.
+    /// The API client and host of each server.
     pub servers: BTreeMap<ServerName, Watched>,
     /// The initial history.
     pub history: History,
@@ -71,7 +71,7 @@ pub struct Watcher {
     pub status: watch::Sender<Option<Status>>,
     /// The clock.
     pub clock: Arc<dyn Clock>,
-    /// When the first watcher of this cluster began: [`Observed::uptime`] counts from there.
+    /// The start time of this cluster's first watcher, from which [`Observed::uptime`] is measured.
     pub began: Instant,
 }
 
@@ -84,7 +84,7 @@ pub struct Watched {
 }
 
 impl Watcher {
-    /// Watches forever.
+    /// Runs the observation loop forever.
     pub async fn run(mut self) {
         let began = self.began;
         let (mut history, mut reached) = (std::mem::take(&mut self.history), Reached::default());

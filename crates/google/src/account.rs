@@ -19,7 +19,7 @@ const DEADLINE: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub struct Account(Option<Credentials>);
 
-/// Why the credentials cannot be loaded.
+/// An error loading Google Cloud credentials.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "cannot use the Google Cloud credentials: {0}; set GOOGLE_APPLICATION_CREDENTIALS to a valid \

@@ -13,13 +13,13 @@ const NAME: &str = "Google Container Analysis";
 const ADDRESS: &str = "https://containeranalysis.googleapis.com";
 const NEEDS: &str = "the API containeranalysis.googleapis.com must be enabled, and the account needs the role \
                      roles/containeranalysis.occurrences.viewer on the project";
-/// A page has at most 1000 occurrences, each with a description of some kilobytes.
+/// The maximum page size, in bytes. A page has up to 1000 occurrences of a few kilobytes each.
 const LARGEST_PAGE: usize = 32 << 20;
 
 /// A kind of record about an image.
 #[derive(Debug, Clone, Copy)]
 pub enum OccurrenceKind {
-    /// The state of its scan.
+    /// The state of the image's scan.
     Discovery,
     /// A vulnerability that the scan has found so far.
     Vulnerability,
@@ -32,7 +32,7 @@ impl ContainerAnalysis {
     /// Creates a client for Google's endpoint or for `endpoint`.
     ///
     /// # Errors
-    /// [`NoClient`]
+    /// Fails if the HTTPS client cannot be created.
     pub fn new(account: Account, endpoint: Option<&Web>) -> Result<Self, NoClient> {
         Service::new(NAME, ADDRESS, endpoint, account).map(Self)
     }
@@ -41,7 +41,7 @@ impl ContainerAnalysis {
     /// `image` is `HOST/PROJECT/...@sha256:DIGEST`.
     ///
     /// # Errors
-    /// [`KeyStorageError`], including when the project has not enabled the service.
+    /// Fails if the request fails, including when the project has not enabled the API.
     pub async fn occurrences(
         &self,
         kind: OccurrenceKind,

@@ -29,7 +29,7 @@ const NEEDS: &str = "the account needs the role roles/dns.admin on the zone or i
 
 /// Selects a managed zone.
 pub struct ZoneChoice {
-    /// The project.
+    /// The ID of the project that contains the zone.
     pub project: String,
     /// The name of the managed zone. `None` selects the zone that contains the host.
     pub name: Option<String>,
@@ -88,7 +88,7 @@ impl GoogleDns {
     /// Creates a client for the zone, at Google's endpoint or at `endpoint`.
     ///
     /// # Errors
-    /// [`NoClient`]
+    /// Fails if the HTTPS client cannot be created.
     pub fn new(
         account: Account,
         endpoint: Option<&Web>,

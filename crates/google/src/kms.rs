@@ -17,7 +17,7 @@ use crate::{Account, NoClient};
 
 const NAME: &str = "Google Cloud KMS";
 const ADDRESS: &str = "https://cloudkms.googleapis.com";
-/// Room for a request with a data key, so that the buffer is never reallocated.
+/// The request buffer capacity, in bytes. It fits a data key, so the buffer is never reallocated.
 const ROOM: usize = 8 * 1024;
 
 /// A Cloud KMS key. Requests and responses carry checksums, which both sides verify.
@@ -69,7 +69,7 @@ impl GoogleKms {
     /// Creates a client for the key, at Google's endpoint or at `endpoint`.
     ///
     /// # Errors
-    /// [`NoClient`].
+    /// Fails if the HTTPS client cannot be created.
     pub fn new(account: Account, endpoint: Option<&Web>, key: GoogleKey) -> Result<Self, NoClient> {
         Ok(Self { service: Service::new(NAME, ADDRESS, endpoint, account)?, key })
     }
@@ -148,7 +148,7 @@ impl KeyEncryption for GoogleKms {
             return Err(self.service.damaged(&act));
         }
         if !is_version_of(&self.key, &encrypted.name) {
-            return Err(self.service.odd(&act, &format!("it used {}", encrypted.name)));
+            return Err(self.service.odd(&act, &format!("it used a different key, {}", encrypted.name)));
         }
         Ok(WrappedKey { key_id: encrypted.name, bytes })
     }

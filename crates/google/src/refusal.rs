@@ -18,7 +18,7 @@ struct Body {
     error: Refusal,
 }
 
-/// Why Google refused a request. Older APIs list their reasons in `errors`, and newer ones in `details`.
+/// The details of an API error. Older APIs list their reasons in `errors`, and newer ones in `details`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Refusal {
@@ -35,7 +35,7 @@ struct Detail {
 }
 
 impl Refusal {
-    /// Parses a body. One in another format, such as a proxy's, has no message and no reason.
+    /// Parses an error body. An unrecognised format, such as a proxy's, yields no message or reason.
     pub(crate) fn parse(body: &[u8]) -> Self {
         serde_json::from_slice(body).map(|Body { error }| error).unwrap_or_default()
     }

@@ -19,7 +19,7 @@ const CONNECTING: Duration = Duration::from_secs(5);
 const DEADLINE: Duration = Duration::from_secs(15);
 /// The timeout for a call that transfers a chunk of a large object.
 const DEADLINE_OF_PIECE: Duration = Duration::from_secs(120);
-/// The delays before a request that exceeded a quota is repeated. They cover a burst; callers retry after that.
+/// The retry delays for a request that exceeded a quota. They cover a burst; callers retry after that.
 const QUOTA_DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1500)];
 /// The maximum response size, in bytes. The largest key object holds 255 shares.
 const LARGEST_ANSWER: usize = 1024 * 1024;
@@ -31,7 +31,7 @@ const ROOM: usize = 8 * 1024;
 #[error("cannot create an HTTPS client: {0}")]
 pub struct NoClient(String);
 
-/// A service at one address.
+/// A client for one service endpoint.
 pub(crate) struct Service {
     name: &'static str,
     base: String,
@@ -39,7 +39,7 @@ pub(crate) struct Service {
     http: reqwest::Client,
 }
 
-/// A request.
+/// An API request.
 pub(crate) struct Call<'a> {
     /// The action, for messages: `create gs://bucket/object`.
     pub(crate) act: &'a str,
@@ -57,7 +57,7 @@ pub(crate) struct Body {
     pub(crate) bytes: Zeroizing<Vec<u8>>,
 }
 
-/// A response.
+/// An API response.
 pub(crate) struct GoogleResponse {
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,
@@ -105,7 +105,7 @@ impl Service {
         self.call(Call { act, method, path, headers: &[], body, piece: 0 }).await
     }
 
-    /// Sends a request and reads the response. Repeats it while it exceeds a quota.
+    /// Sends a request and reads the response, retrying on quota errors.
     pub(crate) async fn call(&self, call: Call<'_>) -> Result<GoogleResponse, KeyStorageError> {
         let Call { act, method, path, headers, body, piece } = call;
         let sent = body.as_ref().map_or(0, |body| body.bytes.len());

@@ -19,7 +19,7 @@ use crate::{Account, NoClient};
 const BYTES: &str = "application/octet-stream";
 const NAME: &str = "Google Cloud Storage";
 const ADDRESS: &str = "https://storage.googleapis.com";
-/// The name of an object is one segment of a path.
+/// The characters to percent-encode in an object name, which must form a single path segment.
 const SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 /// The required permissions.
 const NEEDS: &str = "the account needs the role roles/storage.objectUser on the bucket \
@@ -56,7 +56,7 @@ impl GoogleStorage {
     /// Creates a client for `prefix` in a bucket, at Google's endpoint or at `endpoint`.
     ///
     /// # Errors
-    /// [`NoClient`].
+    /// Fails if the HTTPS client cannot be created.
     pub fn new(
         account: Account,
         endpoint: Option<&Web>,
@@ -122,7 +122,7 @@ impl GoogleStorage {
             200 => {
                 let listed: Listed = self.service.json(&act, &answer)?;
                 if listed.items.iter().any(|item| item.name == place) {
-                    let text = format!("gs://{}/{place} was just created", self.bucket);
+                    let text = format!("gs://{}/{place} was created concurrently", self.bucket);
                     return Err(KeyStorageError::Retryable(text));
                 }
                 Ok(())

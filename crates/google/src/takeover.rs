@@ -23,13 +23,13 @@ pub struct Takeover<'a> {
 
 /// The keys of a cluster that vault-init initialised, in memory only.
 pub struct LeftKeys {
-    /// The shares, base64.
+    /// The base64-encoded unseal key shares.
     pub shares: Vec<Secret>,
     /// The initial root token. It may have been revoked since.
     pub root_token: Secret,
 }
 
-/// Why the keys cannot be imported.
+/// An error importing keys from vault-init.
 #[derive(Debug, thiserror::Error)]
 pub enum TakeoverError {
     /// Cloud Storage or Cloud KMS failed.
@@ -46,13 +46,13 @@ pub enum TakeoverError {
     /// An object is not in vault-init's format.
     #[error("{object} is not in vault-init's format: {what}")]
     Other {
-        /// The object.
+        /// The name of the invalid object.
         object: &'static str,
-        /// The problem.
+        /// A description of the problem.
         what: &'static str,
     },
     /// The two objects belong to different clusters.
-    #[error("{KEYS} and {ROOT_TOKEN} hold different root tokens; find out which one is outdated")]
+    #[error("{KEYS} and {ROOT_TOKEN} hold different root tokens; check which one is outdated")]
     Different,
 }
 
@@ -67,7 +67,7 @@ impl Takeover<'_> {
     /// Reads and decrypts the keys. Returns `None` if neither object exists.
     ///
     /// # Errors
-    /// [`TakeoverError`].
+    /// Fails if only one object exists, an object is unreadable or invalid, or their root tokens differ.
     pub async fn read(&self) -> Result<Option<LeftKeys>, TakeoverError> {
         let (keys, token) = (self.open(KEYS).await?, self.open(ROOT_TOKEN).await?);
         let (keys, token) = match (keys, token) {

@@ -44,7 +44,7 @@ pub enum CheckError {
     /// A file that the policy references cannot be read.
     #[error("cannot read {path}: {why}", path = path.display())]
     File {
-        /// The file.
+        /// The path of the unreadable file.
         path: PathBuf,
         /// The OS error.
         why: std::io::Error,
@@ -55,9 +55,9 @@ pub enum CheckError {
     /// A VEX file is invalid.
     #[error("{path}: {why}", path = path.display())]
     Statements {
-        /// The file.
+        /// The path of the VEX file.
         path: PathBuf,
-        /// What is wrong.
+        /// The parse error.
         why: NoStatements,
     },
 }
@@ -66,7 +66,7 @@ impl Papers {
     /// Reads the keys and statements that the policy references.
     ///
     /// # Errors
-    /// [`CheckError`]
+    /// Fails if a key or VEX file is unreadable or invalid.
     pub fn read(policy: &ImagePolicy) -> Result<Self, CheckError> {
         let keys = policy.signers.iter().map(|path| Ok(PublicKey::read(path, &file(path)?)?));
         let keys = keys.collect::<Result<_, CheckError>>()?;
@@ -92,7 +92,7 @@ fn file(path: &Path) -> Result<Vec<u8>, CheckError> {
 /// Signatures are read from `store`. Findings of other scanners (`theirs`) count like our own.
 ///
 /// # Errors
-/// [`CheckError`]
+/// Fails if the advisories cannot be read or the signatures cannot be fetched.
 pub async fn check(
     store: &Store,
     named: Digest,

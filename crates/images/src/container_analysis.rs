@@ -15,7 +15,7 @@ use vaultyard_registry::digest::Digest;
 
 pub use discovery::{ScanGap, ScanState};
 
-/// A page has at most 1000 occurrences, each with a description of some kilobytes.
+/// The maximum page size, in bytes. A page has up to 1000 occurrences of a few kilobytes each.
 const LARGEST: usize = 32 << 20;
 
 /// The source name of these findings.

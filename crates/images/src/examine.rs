@@ -25,13 +25,13 @@ const VERSION: &str = "org.opencontainers.image.version";
 /// A scanned image for one platform.
 #[derive(Debug, Clone)]
 pub struct Examined {
-    /// Its manifest.
+    /// The descriptor of the image's manifest.
     pub image: Descriptor,
-    /// Its platform.
+    /// The image's platform, if known.
     pub platform: Option<Platform>,
     /// Its creation time, if the config has one.
     pub created: Option<Timestamp>,
-    /// Its inventory.
+    /// The packages found in the image.
     pub inventory: Inventory,
 }
 
@@ -49,7 +49,7 @@ pub enum ExamineError {
     Layer {
         /// The image's digest.
         image: String,
-        /// What is wrong.
+        /// The error from scanning the layer.
         why: LayerError,
     },
     /// The manifest is not an image manifest.
@@ -90,7 +90,7 @@ impl Passing {
     /// Returns the scanned images once the copy is complete. `store` must contain them.
     ///
     /// # Errors
-    /// [`ExamineError`]
+    /// Fails if a manifest, config or layer is unreadable or invalid.
     pub async fn finish(&self, store: &Store) -> Result<Vec<Examined>, ExamineError> {
         let mut all = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
         all.sort_by_key(|it| (it.image.digest, it.at));
@@ -114,7 +114,7 @@ impl Passing {
 /// Scans the image for one platform in place.
 ///
 /// # Errors
-/// [`ExamineError`]
+/// Fails if there is no image for the platform, or it is unreadable or invalid.
 pub async fn examine(image: &Image, platform: &Platform) -> Result<Examined, ExamineError> {
     let (found, bytes) = image.resolve().await?;
     examine_one(&image.store, one_image(&image.store, found, bytes, platform).await?).await
@@ -143,7 +143,7 @@ async fn examine_one(
 /// Scans the images for all platforms.
 ///
 /// # Errors
-/// [`ExamineError`]
+/// Fails if any image is unreadable or invalid.
 pub async fn examine_all(image: &Image) -> Result<Vec<Examined>, ExamineError> {
     let (found, bytes) = image.resolve().await?;
     let Ok(index) = serde_json::from_slice::<Index>(&bytes) else {
@@ -164,7 +164,7 @@ fn wrong(image: &Descriptor, why: LayerError) -> ExamineError {
     ExamineError::Layer { image: image.digest.to_string(), why }
 }
 
-/// The fields in use of an image config.
+/// The image config fields that the scan reads.
 #[derive(Default, Deserialize)]
 struct Configuration {
     created: Option<Timestamp>,

@@ -18,7 +18,7 @@ pub struct Finding {
     pub package: Package,
     /// The first fixed version, if any.
     pub fixed: Option<String>,
-    /// The severity.
+    /// The vulnerability's severity rating.
     pub severity: Severity,
     /// The CVSS score.
     pub score: Option<f32>,

@@ -63,16 +63,16 @@ pub struct Verdict {
 /// One reason to refuse an image.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Refusal {
-    /// It has a vulnerability that the policy forbids.
+    /// The image has a vulnerability that the policy forbids.
     Vulnerable {
-        /// The vulnerability.
+        /// The blocking vulnerability.
         finding: Box<Finding>,
         /// The rule that it violates.
         why: Excess,
         /// An expired exception for it.
         expired: Option<Box<AllowedVulnerability>>,
     },
-    /// No trusted signer has signed it.
+    /// No trusted signer has signed the image.
     NotSigned {
         /// The signers' public key files.
         signers: Vec<PathBuf>,
@@ -81,38 +81,38 @@ pub enum Refusal {
     PackagesUnread {
         /// The path of the database, or empty for a layer.
         path: String,
-        /// What is wrong with it.
+        /// The reason it cannot be read.
         why: String,
     },
-    /// There are no advisories for some of its packages.
+    /// There are no advisories for some of the image's packages.
     NoAdvisories {
-        /// Their ecosystem.
+        /// The ecosystem of those packages.
         ecosystem: Ecosystem,
     },
-    /// The advisories for some of its packages are out of date.
+    /// The advisories for some of the image's packages are out of date.
     OldAdvisories {
-        /// Their ecosystem.
+        /// The ecosystem of those packages.
         ecosystem: Ecosystem,
         /// The date of the advisories.
         updated: Timestamp,
-        /// Their maximum age.
+        /// The maximum advisory age that the policy allows.
         limit: Duration,
     },
-    /// It is too old.
+    /// The image is older than the policy allows.
     OldImage {
-        /// Its creation time.
+        /// The image's creation time.
         created: Timestamp,
-        /// The maximum age.
+        /// The maximum image age that the policy allows.
         limit: Duration,
     },
-    /// It has no creation time, and the policy limits its age.
+    /// The image has no creation time, and the policy limits its age.
     AgeUnknown {
-        /// The maximum age.
+        /// The maximum image age that the policy allows.
         limit: Duration,
     },
-    /// Container Analysis has no result for it, and the policy requires one.
+    /// Container Analysis has no result for the image, and the policy requires one.
     ScanIncomplete {
-        /// The reason.
+        /// The reason the result is missing.
         why: String,
     },
 }
@@ -137,9 +137,9 @@ pub enum Excess {
 /// A vulnerability that does not block the image.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Passed {
-    /// The vulnerability.
+    /// The non-blocking vulnerability.
     pub finding: Finding,
-    /// The reason.
+    /// The reason it does not block the image.
     pub why: Exemption,
 }
 
@@ -166,7 +166,7 @@ pub enum Exemption {
     },
     /// The policy has a temporary exception for it, with an owner.
     Allowed(AllowedVulnerability),
-    /// It was published only recently.
+    /// The vulnerability is still within its grace period.
     Grace {
         /// The end of the grace period.
         until: Timestamp,
@@ -180,21 +180,21 @@ pub enum Note {
     AllowanceEnds(AllowedVulnerability),
     /// A file in the image could not be parsed.
     Unread {
-        /// Its path.
+        /// The file's path in the image.
         path: String,
-        /// The reason.
+        /// The reason it cannot be read.
         why: String,
     },
     /// Part of the image was not checked for vulnerabilities.
     NotLookedUp {
         /// A package or a whole distribution.
         what: String,
-        /// The reason.
+        /// The reason it was not checked.
         why: String,
     },
     /// The findings of Container Analysis are missing or incomplete.
     ScanIncomplete {
-        /// The reason.
+        /// The reason the findings are incomplete.
         why: String,
     },
 }
@@ -210,7 +210,7 @@ impl Refusal {
         matches!(self, Self::NoAdvisories { .. } | Self::OldAdvisories { .. })
     }
 
-    /// Returns whether the refusal is for missing data, and not for a fault of the image.
+    /// Returns whether the refusal is caused by missing data rather than by the image itself.
     pub fn is_inconclusive(&self) -> bool {
         self.is_about_advisories() || matches!(self, Self::ScanIncomplete { .. })
     }
@@ -250,7 +250,7 @@ impl Verdict {
     }
 }
 
-/// Decides whether an image may run at this moment.
+/// Evaluates the policy for an image at the given time.
 pub fn judge(policy: &ImagePolicy, facts: &Facts<'_>, now: Timestamp) -> Verdict {
     let mut verdict = Verdict {
         image: facts.inventory.image,

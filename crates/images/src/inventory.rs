@@ -49,7 +49,7 @@ pub struct Inventory {
 /// A distribution package, Go module or crate.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Package {
-    /// Its ecosystem.
+    /// The ecosystem that the package belongs to.
     pub ecosystem: Ecosystem,
     /// Its name, such as `libssl3`, `golang.org/x/crypto` or `stdlib`.
     pub name: String,
@@ -66,15 +66,15 @@ pub struct Package {
 /// A package ecosystem, which determines the version ordering and the applicable advisories.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Ecosystem {
-    /// apk, with the distribution of the inventory.
+    /// apk packages, from the inventory's distribution.
     Alpine,
     /// dpkg, on Debian and Ubuntu.
     Debian,
-    /// rpm.
+    /// rpm packages.
     Rpm,
     /// Go modules, and `stdlib`.
     Go,
-    /// Crates.
+    /// Rust crates.
     Rust,
 }
 

@@ -11,7 +11,7 @@ pub enum NoJson {
     /// The document exceeds the size limit.
     #[error("it has {size} bytes, and the limit is {largest}")]
     TooLarge {
-        /// Its size in bytes.
+        /// The document size, in bytes.
         size: usize,
         /// The limit in bytes.
         largest: usize,

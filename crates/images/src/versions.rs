@@ -39,7 +39,7 @@ impl Ecosystem {
     /// Checks that this is a valid version.
     ///
     /// # Errors
-    /// [`NoVersion`]
+    /// Fails if the version is not valid in this ecosystem.
     pub fn check(self, version: &str) -> Result<(), NoVersion> {
         let (is_one, rule) = match self {
             Self::Alpine => (alpine::is_version(version), "apk"),

@@ -32,7 +32,7 @@ pub struct Statement {
     pub document: String,
     /// The document's author.
     pub author: String,
-    /// Its time. A later statement supersedes an earlier one.
+    /// The statement's timestamp. A later statement supersedes an earlier one.
     pub at: Timestamp,
     /// All ids of the vulnerability.
     pub vulnerability: Vec<String>,
@@ -57,7 +57,7 @@ pub enum Status {
     UnderInvestigation,
 }
 
-/// Why the software is not affected, see "Status Justifications" in the specification.
+/// The reason a product is not affected ("Status Justifications" in the specification).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Justification {
@@ -108,7 +108,7 @@ struct Document {
     statements: Vec<RawStatement>,
 }
 
-/// A statement in the document, with only the fields in use.
+/// The subset of a statement's fields that Vaultyard reads.
 #[derive(Deserialize)]
 struct RawStatement {
     vulnerability: Vulnerability,

@@ -81,7 +81,7 @@ pub struct Leader<'a> {
 /// The outcome of one round.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AccessOutcome {
-    /// The step that was done.
+    /// The step that was performed, if any.
     pub did: Option<Step>,
     /// Why setup is blocked.
     pub held: Option<Reason>,
@@ -94,7 +94,7 @@ pub struct AccessOutcome {
 /// The progress of this process.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Memory {
-    /// Steps that were done.
+    /// The completed steps.
     pub done: BTreeSet<Step>,
     /// The accessor of the initial root token, until its revocation is verified.
     pub root_accessor: Option<String>,

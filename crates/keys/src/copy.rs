@@ -52,7 +52,7 @@ pub async fn copy(
 /// Returns the first object that the destination lacks, if any.
 ///
 /// # Errors
-/// As [`copy`].
+/// [`KeyStorageError`] under the same conditions as [`copy`].
 pub async fn missing(
     from: &dyn KeyStore,
     to: &dyn KeyStore,

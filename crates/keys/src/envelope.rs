@@ -20,7 +20,7 @@ use crate::text::base64_bytes;
 /// Authenticated with the header, so that other data encrypted with the same key-encryption key is never mistaken for
 /// an envelope.
 const PURPOSE: &str = "vaultyard unseal keys";
-/// Room for the plaintext of 255 shares, so that the buffer is never reallocated and leaves no copy in memory.
+/// The buffer capacity for the plaintext of 255 shares, so that it is never reallocated and leaves no copy in memory.
 const ROOM: usize = 32 * 1024;
 
 /// The metadata that can be read without decrypting the envelope.
@@ -33,9 +33,9 @@ pub struct Header {
     pub generation: Generation,
     /// When the envelope was created.
     pub created: Timestamp,
-    /// How many shares there are.
+    /// The total number of shares.
     pub shares: u8,
-    /// How many shares are required.
+    /// The number of shares required.
     pub threshold: u8,
     /// The server software: `openbao` or `vault`.
     pub software: String,
@@ -102,13 +102,13 @@ pub struct Split {
     pub kind: KeyKind,
     /// The number of shares.
     pub shares: u8,
-    /// How many shares are required.
+    /// The number of shares required.
     pub threshold: u8,
 }
 
 /// The decrypted keys of a cluster. They exist only in memory.
 pub struct Keys {
-    /// The metadata.
+    /// The envelope's authenticated header.
     pub header: Header,
     /// The shares as the server returned them, in base64.
     pub shares: Vec<Secret>,
@@ -237,7 +237,7 @@ impl OpenError {
 /// Identifies the expected envelope.
 #[derive(Debug, Clone, Copy)]
 pub struct Expected<'a> {
-    /// The cluster.
+    /// The cluster's name.
     pub cluster: &'a ClusterName,
     /// The initialisation attempt.
     pub attempt: u32,
@@ -248,7 +248,7 @@ pub struct Expected<'a> {
 /// Encrypts keys. The envelope differs each time, also for the same keys.
 ///
 /// # Errors
-/// [`SealError`].
+/// [`SealError`] if the data key cannot be generated or encrypted, or the cipher fails.
 pub async fn seal(
     keys: &Keys,
     encryption: &dyn KeyEncryption,
@@ -288,7 +288,7 @@ pub async fn seal(
 /// Decrypts keys.
 ///
 /// # Errors
-/// [`OpenError`].
+/// [`OpenError`] if the envelope is damaged, is not the expected one, or its data key cannot be decrypted.
 pub async fn open(
     bytes: &[u8],
     expected: Expected<'_>,

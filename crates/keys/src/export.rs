@@ -33,7 +33,7 @@ pub enum ExportError {
     Recipient {
         /// The recipient as given.
         recipient: String,
-        /// The cause.
+        /// The underlying error.
         why: String,
     },
     /// A recipient is listed twice.
@@ -47,12 +47,12 @@ pub enum ExportError {
         /// The number of stored shares.
         there: usize,
     },
-    /// Fewer shares than people.
+    /// There are fewer shares than recipients.
     #[error("{shares} shares are not enough for {recipients} recipients")]
     MoreRecipients {
-        /// How many shares.
+        /// The number of shares to export.
         shares: usize,
-        /// How many recipients.
+        /// The number of recipients.
         recipients: usize,
     },
     /// One recipient could unseal a server alone.
@@ -61,21 +61,21 @@ pub enum ExportError {
          unseal a server: add more recipients, or allow it with --allow-threshold"
     )]
     Threshold {
-        /// How many shares.
+        /// The number of shares to export.
         shares: usize,
-        /// How many recipients.
+        /// The number of recipients.
         recipients: usize,
         /// How many shares the first recipient gets.
         each: usize,
-        /// How many unseal a server.
+        /// The number of shares that unseal a server.
         threshold: u8,
     },
     /// Encryption failed.
     #[error("cannot encrypt share {number}: {why}")]
     Encrypt {
-        /// Which share.
+        /// The share's number.
         number: usize,
-        /// The cause.
+        /// The underlying error.
         why: String,
     },
 }
@@ -83,7 +83,7 @@ pub enum ExportError {
 /// The parameters of an export.
 #[derive(Debug, Clone, Copy)]
 pub struct Export<'a> {
-    /// How many shares, beginning with the first.
+    /// The number of shares to export, starting with the first.
     pub shares: usize,
     /// The age recipients (`age1...`).
     pub recipients: &'a [String],

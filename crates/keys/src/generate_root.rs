@@ -71,19 +71,19 @@ pub enum GenerateRootError {
     /// A request failed.
     #[error("{doing}: the server {error}")]
     Call {
-        /// The operation.
+        /// The operation that failed.
         doing: &'static str,
-        /// The cause.
+        /// The underlying error.
         error: CallError,
     },
-    /// The server needs more shares than there are.
+    /// The server requires more shares than are stored.
     #[error(
         "the server needs {needed} shares, but only {there} are stored; the keys do not belong to this server"
     )]
     TooFew {
-        /// How many it needs.
+        /// The number of shares that the server requires.
         needed: u8,
-        /// How many there are.
+        /// The number of stored shares.
         there: usize,
     },
     /// The response contains no token.
@@ -97,7 +97,7 @@ pub enum GenerateRootError {
     /// The token was generated but cannot be revoked.
     #[error("cannot revoke a new root token, which is still valid: the server {error}; {how}")]
     Lives {
-        /// The cause.
+        /// The underlying error.
         error: CallError,
         /// Instructions for revoking it manually.
         how: String,

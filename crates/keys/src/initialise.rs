@@ -86,15 +86,15 @@ const OUTSIDE_LASTS: SignedDuration = SignedDuration::from_secs(10);
 const REMOVED_LASTS: SignedDuration = SignedDuration::from_secs(30);
 /// The delay before retrying rejected keys. It leaves time to restart or replace the server.
 const REFUSED_RETRY: SignedDuration = SignedDuration::from_secs(30);
-/// There are six kinds of observation, and a decision requests each at most once.
+/// The maximum number of observations per decision. There are six kinds, and each is requested at most once.
 const MOST_LOOKS: usize = 6;
 
 /// The server that an unsealer manages, and its cluster's settings.
 #[derive(Debug, Clone)]
 pub struct Subject {
-    /// The cluster.
+    /// The cluster's name.
     pub cluster: ClusterName,
-    /// The server.
+    /// The name of the managed server.
     pub server: ServerName,
     /// How the unseal key is split when the cluster is initialised.
     pub split: Split,
@@ -108,7 +108,7 @@ pub struct Subject {
 
 /// The external dependencies of an unsealer.
 pub struct Ports {
-    /// The server.
+    /// The API of the managed server.
     pub own: Arc<dyn Server>,
     /// The other servers of the cluster; asked only before initialising and wiping.
     pub peers: BTreeMap<ServerName, Arc<dyn Server>>,
@@ -126,16 +126,16 @@ pub struct Ports {
     pub operator: Option<Arc<dyn Operator>>,
     /// The log of each server's last unseal.
     pub log: Option<UnsealLog>,
-    /// Fault points.
+    /// The fault injection hook.
     pub faults: Arc<dyn FaultHook>,
 }
 
 /// The outcome of one round.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnsealOutcome {
-    /// The step that was done.
+    /// The step that was performed, if any.
     pub did: Option<Step>,
-    /// Why nothing was done, or why the step failed; `None` when all is well.
+    /// Why the unsealer is blocked or the step failed; `None` otherwise.
     pub held: Option<Reason>,
     /// How long to wait before the next round. If the server's process changes, call the unsealer at once so that it
     /// unseals without delay.
@@ -151,7 +151,7 @@ struct Secrets {
 
 struct HeldAnswer {
     keys: Keys,
-    /// The same envelope goes to the volume and to the store.
+    /// The encrypted init response, which is written unchanged to both the volume and the store.
     envelope: Option<Vec<u8>>,
 }
 
@@ -161,7 +161,7 @@ pub struct Unsealer {
     ports: Ports,
     memory: Memory,
     secrets: Secrets,
-    /// The progress of the process with this id, while it does not answer.
+    /// The process ID and progress meter of the server while it is unresponsive.
     meter: Option<(u32, Meter)>,
     failures: u32,
     last: Option<Reason>,

@@ -48,7 +48,7 @@ impl UnsealLog {
     /// Records an unseal, replacing the server's previous entry.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the log file cannot be written.
     pub fn keep(&self, unsealing: Unsealing, server: &ServerName) -> io::Result<()> {
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let mut servers = self.unsealings();

@@ -10,7 +10,7 @@ use vaultyard_model::port::key_storage::{KeyStorageError, KeyStore, ObjectName};
 
 use crate::record::{self, FORMAT};
 
-/// How often an instance appends a record before it concludes that the store drops them.
+/// The maximum number of attempts to append a record before the store is assumed to drop writes.
 const TRIES: u32 = 4;
 
 /// One cluster, from its creation until it is destroyed. Clusters can share a name, but not an id.
@@ -20,7 +20,7 @@ pub struct Instance {
     pub id: String,
     /// The name of the cluster.
     pub cluster: String,
-    /// Where users find it, such as `the namespace vault`.
+    /// The cluster's location as shown to users, such as `the namespace vault`.
     pub location: String,
 }
 
@@ -40,9 +40,9 @@ impl fmt::Display for Instance {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Event {
-    /// The instance took a store that had no owner.
+    /// The instance claimed a store that had no owner.
     Claimed,
-    /// A user gave the instance a store that belonged to another one.
+    /// A user transferred the store to this instance from another one.
     Adopted,
     /// The instance was destroyed, and the store has no owner.
     Released,
@@ -76,7 +76,7 @@ impl Ownership {
     }
 }
 
-/// Reads who owns the store.
+/// Reads the store's current owner.
 ///
 /// # Errors
 /// [`KeyStorageError`] of the store; `Fatal` for a record that cannot be parsed.

@@ -1,5 +1,5 @@
-//! Parses unseal keys as users have them: the output of `operator init` as text, JSON or YAML, the
-//! response of the API, or one share on each line.
+//! Parses user-supplied unseal keys: the output of `operator init` as text, JSON or YAML, the API response, or one
+//! share per line.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -44,7 +44,7 @@ struct InitOutput {
 /// Parses unseal keys in any supported format.
 ///
 /// # Errors
-/// [`WrittenError`]
+/// [`WrittenError`] if the input contains no unseal keys.
 pub fn read(text: &str) -> Result<ParsedShares, WrittenError> {
     let text = without_colours(text.trim_start_matches('\u{feff}'));
     // `kubectl exec` and warnings can add lines around the JSON.

@@ -25,7 +25,7 @@ pub async fn encryption(
         return Ok(());
     }
     let place = encryption.describe().location;
-    Err(KeyStorageError::Fatal(format!("{place} does not decrypt what it has encrypted")))
+    Err(KeyStorageError::Fatal(format!("{place} failed an encrypt-decrypt round trip")))
 }
 
 /// Creates a random object, reads it, checks that it cannot be overwritten, and deletes it.

@@ -62,7 +62,7 @@ pub struct Intent {
     /// The attempt and its id.
     #[serde(rename = "generation")]
     pub generation: Generation,
-    /// The cluster.
+    /// The cluster's name.
     pub cluster: String,
     /// The server that is to be initialised.
     pub server: String,
@@ -127,7 +127,7 @@ struct AnyFormat {
 /// Parses a record, distinguishing a newer format from a damaged record.
 ///
 /// # Errors
-/// [`RecordError`].
+/// [`RecordError`] if the record is damaged or has a newer format.
 pub fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, RecordError> {
     let damaged = |wrong: serde_json::Error| RecordError::Damaged {
         line: wrong.line(),
@@ -142,7 +142,7 @@ pub fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, RecordError> {
 /// Serialises a record deterministically.
 ///
 /// # Errors
-/// The serialiser's error; the records of this module have none.
+/// Fails if serialisation fails, which cannot happen for the records in this module.
 pub fn write(record: &impl Serialize) -> Result<Vec<u8>, serde_json::Error> {
     let mut bytes = serde_json::to_vec_pretty(record)?;
     bytes.push(b'\n');

@@ -44,7 +44,7 @@ pub const STEPS: [&str; 7] =
 
 /// The external dependencies of a rekey.
 pub struct Ports<'a> {
-    /// The cluster.
+    /// The cluster's name.
     pub cluster: &'a ClusterName,
     /// Whether the shares are unseal keys or recovery keys.
     pub kind: KeyKind,
@@ -56,7 +56,7 @@ pub struct Ports<'a> {
     pub encryption: &'a dyn KeyEncryption,
     /// Randomness for data keys.
     pub random: &'a dyn Random,
-    /// Fault points.
+    /// The fault injection hook.
     pub faults: Arc<dyn FaultHook>,
 }
 
@@ -65,7 +65,7 @@ pub struct Ports<'a> {
 pub struct Wanted {
     /// The number of shares.
     pub shares: Option<u8>,
-    /// How many shares are required.
+    /// The number of shares required.
     pub threshold: Option<u8>,
 }
 
@@ -83,17 +83,17 @@ pub enum RekeyError {
         "invalid threshold {threshold} for {shares} shares: it must be between 2 and the number of shares, unless both are 1"
     )]
     Split {
-        /// How many shares.
+        /// The requested number of shares.
         shares: u8,
-        /// The threshold.
+        /// The requested threshold.
         threshold: u8,
     },
     /// A request failed.
     #[error("{doing}: the server {error}; the keys are unchanged")]
     Call {
-        /// The operation.
+        /// The operation that failed.
         doing: &'static str,
-        /// The cause.
+        /// The underlying error.
         error: CallError,
     },
     /// None of the stored keys belong to the server.
@@ -105,11 +105,11 @@ pub enum RekeyError {
     /// The new keys cannot be read back from the store.
     #[error("cannot verify {object} in {place}: {why}; the keys are unchanged")]
     Lost {
-        /// The store.
+        /// A description of the key store.
         place: String,
-        /// The new keys.
+        /// The object that holds the new keys.
         object: ObjectName,
-        /// The cause.
+        /// The underlying error.
         why: String,
     },
     /// The new shares were submitted for verification, and the outcome is unknown.
@@ -120,9 +120,9 @@ pub enum RekeyError {
     /// The new shares are valid, but that cannot be recorded everywhere.
     #[error("the new shares are valid and stored, but {what} cannot be written: {why}")]
     Unrecorded {
-        /// The record.
+        /// The record that could not be written.
         what: String,
-        /// The cause.
+        /// The underlying error.
         why: String,
     },
 }
@@ -131,7 +131,7 @@ fn failed(doing: &'static str) -> impl Fn(CallError) -> RekeyError {
     move |error| RekeyError::Call { doing, error }
 }
 
-/// Has the leader generate new shares, stores them, and activates them. Returns their header.
+/// Requests new shares from the leader, stores them, and activates them. Returns their header.
 ///
 /// # Errors
 /// [`RekeyError`], which states which shares are valid.
@@ -326,7 +326,7 @@ impl Ports<'_> {
         if opened.same_as(keys) {
             Ok(opened)
         } else {
-            Err(self.lost(object, "it holds other keys"))
+            Err(self.lost(object, "it does not match the new keys"))
         }
     }
 
@@ -348,7 +348,7 @@ impl Ports<'_> {
                 Err(error) => return Err(RekeyError::Unknown(error)),
             }
         }
-        let what = "it keeps asking for more shares".to_owned();
+        let what = "verification is incomplete after all shares were submitted".to_owned();
         Err(failed("confirming the new shares")(CallError::Malformed(what)))
     }
 

@@ -10,7 +10,7 @@ use crate::record::{self, Generation, Intent};
 
 /// The objects that a store holds for one cluster.
 pub struct Stored {
-    /// The highest number of an attempt to initialise; 0 when there was none.
+    /// The highest initialisation attempt number; 0 if there was no attempt.
     pub attempts: u32,
     /// The attempts that have a readable intent.
     pub intents: Vec<Generation>,
@@ -82,36 +82,36 @@ async fn rekeys(store: &dyn KeyStore) -> Result<Vec<Rekey>, KeyStorageError> {
 /// Why the keys cannot be loaded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LoadError {
-    /// The store holds none.
+    /// The store holds no keys.
     #[error("{store} holds no keys; the cluster was not initialised yet, or the store was lost")]
     NoKeys {
-        /// The store.
+        /// A description of the key store.
         store: String,
     },
     /// The store cannot be read.
     #[error("cannot read {store}: {error}")]
     Store {
-        /// The store.
+        /// A description of the key store.
         store: String,
-        /// The cause.
+        /// The underlying error.
         error: KeyStorageError,
     },
     /// It is unknown which keys are valid.
     #[error(
-        "{store} holds keys of an unfinished rekey; `vaultyard keys rekey` finds out which keys are valid, and finishes it"
+        "{store} holds keys of an unfinished rekey; run `vaultyard keys rekey` to complete it"
     )]
     Unsettled {
-        /// The store.
+        /// A description of the key store.
         store: String,
     },
     /// The keys cannot be decrypted.
     #[error("{object} in {store}: {error}")]
     Open {
-        /// The store.
+        /// A description of the key store.
         store: String,
-        /// The object.
+        /// The object that cannot be decrypted.
         object: ObjectName,
-        /// The cause.
+        /// The underlying error.
         error: OpenError,
     },
 }
@@ -130,7 +130,7 @@ impl LoadError {
 /// Reads and decrypts the keys that the store records as current.
 ///
 /// # Errors
-/// [`LoadError`].
+/// [`LoadError`] if the store cannot be read, holds no keys, or the keys cannot be decrypted.
 pub async fn load(
     cluster: &ClusterName,
     store: &dyn KeyStore,
@@ -142,7 +142,7 @@ pub async fn load(
 /// Like [`load`], but fails if an unfinished rekey may have replaced the keys.
 ///
 /// # Errors
-/// [`LoadError`].
+/// [`LoadError`] if the keys cannot be read or decrypted, or a rekey is unfinished.
 pub async fn load_settled(
     cluster: &ClusterName,
     store: &dyn KeyStore,
@@ -158,7 +158,7 @@ pub async fn load_settled(
 /// Reads and decrypts all current and previous keys of a cluster.
 ///
 /// # Errors
-/// [`LoadError`].
+/// [`LoadError`] if the store cannot be read, holds no keys, or the current keys cannot be decrypted.
 pub async fn load_all(
     cluster: &ClusterName,
     store: &dyn KeyStore,
@@ -172,7 +172,7 @@ pub async fn load_all(
 /// Reloads known keys with few requests: reads only their object, unless a later rekey has completed.
 ///
 /// # Errors
-/// [`LoadError`].
+/// [`LoadError`] if the keys cannot be read or decrypted.
 pub async fn load_again(
     cluster: &ClusterName,
     known: &Header,
@@ -215,7 +215,7 @@ impl Stored {
     /// cannot be decrypted are omitted, which the ring reports. `place` describes the store.
     ///
     /// # Errors
-    /// [`LoadError::Open`].
+    /// [`LoadError::Open`] if the current keys cannot be decrypted, or on a transient error.
     pub async fn open(
         &self,
         cluster: &ClusterName,

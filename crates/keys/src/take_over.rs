@@ -45,7 +45,7 @@ pub enum TakeOverError {
          store: set another prefix in spec.keys.store, or use the existing keys"
     )]
     NotEmpty {
-        /// The store.
+        /// A description of the key store.
         store: String,
     },
     /// The store or the encryption backend failed.
@@ -57,19 +57,19 @@ pub enum TakeOverError {
     /// The written keys cannot be decrypted.
     #[error("{object} in {store}: {error}")]
     Open {
-        /// The object.
+        /// The object that cannot be decrypted.
         object: ObjectName,
-        /// The store.
+        /// A description of the key store.
         store: String,
-        /// The cause.
+        /// The underlying error.
         error: OpenError,
     },
     /// The object read back differs from the one written.
     #[error("{store} does not return {object} as it was written; use another store")]
     Lost {
-        /// The object.
+        /// The object that differs.
         object: ObjectName,
-        /// The store.
+        /// A description of the key store.
         store: String,
     },
     /// The operating system's random number generator failed.
@@ -115,7 +115,7 @@ pub async fn take_over(
 /// Like [`take_over`], for keys that are already converted.
 ///
 /// # Errors
-/// [`TakeOverError`].
+/// [`TakeOverError`] if the store is not empty, or the keys cannot be encrypted, written or read back.
 pub async fn keep(
     cluster: &ClusterName,
     keys: Keys,

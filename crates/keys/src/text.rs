@@ -4,14 +4,14 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Deserializer, Serializer};
 
-/// Bytes as base64.
+/// Serde helpers that encode bytes as base64.
 pub mod base64_bytes {
     use super::{Deserialize, Deserializer, Engine, STANDARD, Serializer};
 
     /// Serialises bytes as base64.
     ///
     /// # Errors
-    /// The serialiser's error.
+    /// Fails if the serialiser rejects the string.
     pub fn serialize<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&STANDARD.encode(bytes))
     }

@@ -35,17 +35,17 @@ pub enum KeyDefect {
     /// The number of shares differs from the header.
     #[error("found {found} shares, but the header specifies {expected}")]
     Count {
-        /// How many there are.
+        /// The number of stored shares.
         found: usize,
-        /// How many there should be.
+        /// The number of shares in the header.
         expected: u8,
     },
     /// There are fewer shares than the threshold.
     #[error("found {found} shares, but {threshold} are required")]
     BelowThreshold {
-        /// How many there are.
+        /// The number of stored shares.
         found: usize,
-        /// How many are needed.
+        /// The number of shares required.
         threshold: u8,
     },
     /// A share is malformed.
@@ -59,7 +59,7 @@ pub enum KeyDefect {
     Repeated(usize),
     /// It is unknown whether these keys or later ones are valid.
     #[error(
-        "there are later keys of an unfinished rekey; `vaultyard keys rekey` finds out which are valid, and finishes it"
+        "the store holds later keys of an unfinished rekey; run `vaultyard keys rekey` to complete it"
     )]
     Unsettled,
     /// A server still uses earlier shares.
@@ -67,7 +67,7 @@ pub enum KeyDefect {
         "{server} was unsealed with the shares of another rekey at {at}, so its data dates from that rekey; run `vaultyard keys rekey` to generate valid shares"
     )]
     OtherShares {
-        /// The server.
+        /// The server that uses the earlier shares.
         server: String,
         /// When it was unsealed.
         at: Timestamp,
@@ -76,11 +76,11 @@ pub enum KeyDefect {
     #[error("{0} is not in the store; the keys themselves are not affected")]
     NoIntent(ObjectName),
     /// The intent in the store belongs to another initialisation.
-    #[error("{object} in the store does not belong to these keys: {why}")]
+    #[error("the initialisation record {object} does not match the stored keys: {why}")]
     Intent {
         /// The intent object.
         object: ObjectName,
-        /// The difference.
+        /// A description of the mismatch.
         why: String,
     },
 }

@@ -20,7 +20,7 @@ pub enum EditError {
     /// The document's layout has no unambiguous place for the value.
     #[error("cannot set the {what} in {file} automatically: set {path} manually")]
     NoPlace {
-        /// The file.
+        /// The file name.
         file: String,
         /// The name of the value.
         what: &'static str,
@@ -30,7 +30,7 @@ pub enum EditError {
     /// The document specifies a different namespace.
     #[error("cannot use namespace {asked:?}: {file} sets metadata.namespace to {written:?}")]
     OtherNamespace {
-        /// The file.
+        /// The file name.
         file: String,
         /// The namespace in the document.
         written: String,
@@ -42,7 +42,7 @@ pub enum EditError {
 /// Returns the document with the server version changed. Re-parses it to verify that nothing else changed.
 ///
 /// # Errors
-/// [`EditError`]
+/// Fails if the document is invalid, or its layout does not allow the edit.
 pub fn with_version(
     file: &str,
     text: &str,
@@ -61,7 +61,7 @@ pub fn with_version(
 /// Returns the document with this namespace, unchanged if it already specifies it.
 ///
 /// # Errors
-/// [`EditError`], including when it specifies a different namespace.
+/// Fails if the document is invalid, specifies a different namespace, or its layout does not allow the edit.
 pub fn with_namespace(
     file: &str,
     text: &str,

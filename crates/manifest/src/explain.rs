@@ -19,7 +19,7 @@ pub struct Explanation {
     pub document: &'static str,
     /// The path without brackets: `spec.servers.zones`; empty for the document itself.
     pub path: String,
-    /// `integer`, `string`, `boolean`, `Object`, `[]string`, ...
+    /// The type name, such as `integer`, `string`, `Object` or `[]string`.
     pub kind: String,
     /// Whether the field is required.
     pub required: bool,
@@ -31,7 +31,7 @@ pub struct Explanation {
     pub why: Option<String>,
     /// Where the field is supported, if not everywhere.
     pub support: Option<&'static str>,
-    /// Paragraphs, separated by empty lines.
+    /// The description, as paragraphs separated by empty lines.
     pub description: String,
     /// The nested fields or enum values.
     pub fields: Vec<Field>,
@@ -62,7 +62,7 @@ pub struct UnknownPath {
     pub parent: String,
     /// The unknown path segment.
     pub name: String,
-    /// What to do.
+    /// The hint for correcting the path.
     pub hint: String,
 }
 
@@ -70,7 +70,7 @@ pub struct UnknownPath {
 /// whole document. A path without a document kind refers to `VaultCluster`.
 ///
 /// # Errors
-/// [`UnknownPath`] with the closest valid name.
+/// Fails if no field has this path. The error suggests the closest valid name.
 pub fn explain(path: &str) -> Result<Explanation, UnknownPath> {
     let FieldReached { document, path, shape, required } = FieldReached::at(path)?;
     let (default, allowed) = (default(shape), allowed(shape));
@@ -91,7 +91,7 @@ pub fn explain(path: &str) -> Result<Explanation, UnknownPath> {
 /// Lists every field at and below `path`, one per line, with its type and default.
 ///
 /// # Errors
-/// [`UnknownPath`] with the closest valid name.
+/// Fails if no field has this path. The error suggests the closest valid name.
 pub fn outline(path: &str) -> Result<String, UnknownPath> {
     let FieldReached { document, shape, .. } = FieldReached::at(path)?;
     let mut lines = Vec::new();

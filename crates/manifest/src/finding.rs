@@ -6,28 +6,28 @@ use crate::Target;
 use crate::rules::{DeliveryRule, Rule};
 use crate::yaml::Unreadable;
 
-/// The longest part of a line that is shown, in characters.
+/// The maximum width of an excerpt, in characters.
 const WIDEST: usize = 100;
-/// The longest line of which a part is shown, in bytes.
+/// The maximum length of a line that gets an excerpt, in bytes.
 const LONGEST_LINE: usize = 16 * 1024;
-/// The longest value that is repeated in a message, in characters.
+/// The maximum length of a value quoted in a message, in characters.
 const LONGEST_VALUE: usize = 60;
-/// How many findings are printed; the rest are counted.
+/// The maximum number of findings to print. The rest are only counted.
 const MOST_PRINTED: usize = 30;
 
 /// A position in a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct At {
-    /// From 1.
+    /// The 1-based line number.
     pub line: usize,
-    /// From 1, in characters.
+    /// The 1-based column, in characters.
     pub column: usize,
-    /// How many characters of this line it covers; at least 1.
+    /// The length of the span on this line, in characters. At least 1.
     pub(crate) width: usize,
 }
 
 impl At {
-    /// The first character of a file.
+    /// Returns the position of the first character of a file.
     pub(crate) fn start() -> Self {
         Self { line: 1, column: 1, width: 1 }
     }
@@ -38,15 +38,15 @@ impl At {
 pub struct Finding {
     /// The name of the file as it was given.
     pub file: String,
-    /// The line, from 1.
+    /// The 1-based line number.
     pub line: usize,
-    /// The column, from 1, in characters.
+    /// The 1-based column, in characters.
     pub column: usize,
     /// The 1-based document number; `None` if the file has only one document.
     pub document: Option<usize>,
-    /// The field: `spec.keys.threshold`; empty when it is the file as a whole.
+    /// The field path, such as `spec.keys.threshold`. Empty if the error concerns the whole file.
     pub path: String,
-    /// What is wrong.
+    /// The kind of error.
     pub problem: Problem,
     /// The value found, formatted for display.
     pub found: Option<String>,
@@ -54,7 +54,7 @@ pub struct Finding {
     pub allowed: Option<String>,
     /// How to fix the error.
     pub hint: Option<String>,
-    /// The line itself.
+    /// The excerpt of the source line.
     pub excerpt: Option<Excerpt>,
 }
 
@@ -70,21 +70,21 @@ pub enum Problem {
     /// The file declares more than one cluster.
     #[error("declares a second VaultCluster (the first begins on line {first})")]
     SecondCluster {
-        /// Where the first one begins.
+        /// The line on which the first cluster starts.
         first: usize,
     },
     /// The file has no document of the requested kind.
     #[error("declares no {kind}")]
     NoDocument {
-        /// The kind.
+        /// The requested kind.
         kind: &'static str,
     },
     /// The file has more than one document of the requested kind.
     #[error("declares a second {kind} (the first begins on line {first})")]
     SecondDocument {
-        /// The kind.
+        /// The requested kind.
         kind: &'static str,
-        /// Where the first one begins.
+        /// The line on which the first document starts.
         first: usize,
     },
     /// No field has this name.
@@ -206,9 +206,9 @@ impl fmt::Display for Finding {
 pub struct Excerpt {
     /// The text, with each tab shown as one space so that the marker lines up.
     pub text: String,
-    /// Where the marked part begins, in characters from 0.
+    /// The 0-based start of the marked span, in characters.
     pub start: usize,
-    /// How many characters are marked; at least 1.
+    /// The length of the marked span, in characters. At least 1.
     pub width: usize,
 }
 

@@ -82,12 +82,12 @@ pub const KIND: &str = "VaultCluster";
 /// The document that `vaultyard up` uses when there is no file: only a name, with all defaults.
 pub const BUILT_IN: &str = include_str!("built-in.yaml");
 
-/// Where a cluster is to run. Some fields have a meaning on one target only.
+/// A deployment target. Some fields apply to only one target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Target {
     /// Server processes on this machine.
     Local,
-    /// Pods.
+    /// Pods in a Kubernetes cluster.
     Kubernetes,
 }
 
@@ -110,8 +110,8 @@ impl fmt::Display for Target {
 /// Parses the single `VaultCluster` in a file. `file` is used only to label findings.
 ///
 /// # Errors
-/// All errors in the document, in line order. Invalid YAML, or a file of more than [`LARGEST`] bytes, yields a single
-/// finding.
+/// Returns all errors in the document, in line order. Invalid YAML, or a file larger than [`LARGEST`] bytes, yields a
+/// single finding.
 pub fn parse(file: &str, content: impl AsRef<[u8]>, target: Target) -> Result<Cluster, Findings> {
     read(file, content.as_ref(), DocumentKind::Cluster, |root, report| {
         let values = check::check(root, DocumentKind::Cluster, target, report)?;
@@ -135,7 +135,7 @@ fn settled(
 /// findings. Paths are not resolved: they remain relative to the file.
 ///
 /// # Errors
-/// As for [`parse`].
+/// Returns all errors in the document, as [`parse`] does.
 pub fn pipeline(file: &str, content: impl AsRef<[u8]>) -> Result<Pipeline, Findings> {
     written_pipeline(file, content).map(|(pipeline, _)| pipeline)
 }
@@ -143,7 +143,7 @@ pub fn pipeline(file: &str, content: impl AsRef<[u8]>) -> Result<Pipeline, Findi
 /// Like [`pipeline()`], but also returns the raw values, which ignore encoding, quoting, comments and field order.
 ///
 /// # Errors
-/// As for [`parse`].
+/// Returns all errors in the document, as [`parse`] does.
 pub fn written_pipeline(
     file: &str,
     content: impl AsRef<[u8]>,
@@ -160,7 +160,7 @@ pub fn written_pipeline(
 /// Parses the single `Verification` in a file. `file` is used only to label findings.
 ///
 /// # Errors
-/// As for [`parse`].
+/// Returns all errors in the document, as [`parse`] does.
 pub fn verification(file: &str, content: impl AsRef<[u8]>) -> Result<Verification, Findings> {
     let kind = DocumentKind::Verification;
     read(file, content.as_ref(), kind, |root, report| {
@@ -197,7 +197,7 @@ fn read<T>(
 /// Returns the built-in cluster under another name, validated like any other document.
 ///
 /// # Errors
-/// [`Findings`] if the name is reserved: `active` and `standby` are role names.
+/// Fails if the name is reserved: `active` and `standby` are role names.
 pub fn built_in(name: &ClusterName, target: Target) -> Result<Cluster, Findings> {
     let text = BUILT_IN.replace("name: vault", &format!("name: {:?}", name.as_str()));
     parse("built-in", text, target)

@@ -14,9 +14,9 @@ pub struct Node {
 /// A value as written. [`Node::scalar`] resolves the type of a plain scalar.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Value {
-    /// Without quotes.
+    /// An unquoted scalar.
     Plain(String),
-    /// In quotes, or a block.
+    /// A quoted or block scalar.
     Quoted(String),
     /// A sequence.
     List(Vec<Node>),
@@ -51,7 +51,7 @@ pub enum Scalar<'a> {
 }
 
 impl Node {
-    /// The scalar; `None` for a list or a map.
+    /// Returns the resolved scalar, or `None` for a list or a map.
     pub fn scalar(&self) -> Option<Scalar<'_>> {
         match &self.value {
             Value::Plain(text) => Some(resolve(text)),
@@ -83,7 +83,7 @@ impl Node {
         }
     }
 
-    /// The entries; a null counts as an empty map, as it does for Kubernetes.
+    /// Returns the entries of a map. Null counts as an empty map, as in Kubernetes.
     pub(crate) fn entries(&self) -> Option<&[Entry]> {
         match &self.value {
             Value::Map(entries) => Some(entries),
@@ -92,7 +92,7 @@ impl Node {
         }
     }
 
-    /// The entry with this key.
+    /// Returns the entry with this key.
     pub(crate) fn entry(&self, key: &str) -> Option<&Entry> {
         self.entries()?.iter().find(|entry| entry.key == key)
     }

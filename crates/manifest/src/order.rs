@@ -4,7 +4,7 @@
 /// dependencies of `i`.
 ///
 /// # Errors
-/// A cycle: each index depends on the next, and the last equals the first.
+/// Returns a dependency cycle, in which each index depends on the next and the last equals the first.
 pub(crate) fn ordered(after: &[Vec<usize>]) -> Result<Vec<usize>, Vec<usize>> {
     let mut order: Vec<usize> = Vec::new();
     while order.len() < after.len() {

@@ -32,7 +32,7 @@ pub struct Overlaid {
 /// are replaced, and `null` removes a field. Among mutually exclusive fields, the overlay's replaces the base's.
 ///
 /// # Errors
-/// All errors in either file and in the merged result, each with its own file, line and column.
+/// Returns all errors in both files and in the merged result, each with its own file, line and column.
 pub fn overlaid(
     base: (&str, &[u8]),
     overlay: Option<(&str, &[u8])>,

@@ -20,7 +20,7 @@ impl<'a> Report<'a> {
         Self { source, document, findings }
     }
 
-    /// Adds a finding; the caller fills in what was found, what is allowed and what to do.
+    /// Adds a finding. The caller sets the value found, the allowed values and the hint.
     pub(crate) fn add(&mut self, at: At, path: &str, problem: Problem) -> &mut Finding {
         let mut finding = self.source.finding(at, path, problem);
         finding.document = self.document;
@@ -60,7 +60,7 @@ fn parent(path: &str) -> &str {
     path.rsplit_once('.').map_or("", |(parent, _)| parent)
 }
 
-/// Whether `inner` is `outer` or a part of it.
+/// Returns whether the path `inner` equals `outer` or is nested in it.
 fn is_within(outer: &str, inner: &str) -> bool {
     let rest = inner.strip_prefix(outer);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))

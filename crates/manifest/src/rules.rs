@@ -52,7 +52,7 @@ pub enum Rule {
         /// The prefix of the keys.
         keys: String,
     },
-    /// The shares could not be decrypted.
+    /// No recipient is declared, so the shares could not be decrypted.
     #[error("age requires at least one recipient")]
     NoRecipients,
     /// Data keys would be sent unencrypted.
@@ -61,7 +61,7 @@ pub enum Rule {
     /// The seal is not built into the server binary.
     #[error("OpenBao {version} requires a plugin for the {seal} seal, but none is declared")]
     SealInPlugin {
-        /// The seal.
+        /// The seal type.
         seal: &'static str,
         /// `spec.servers.version`
         version: String,
@@ -78,7 +78,7 @@ pub enum Rule {
         /// The violated requirement.
         why: &'static str,
     },
-    /// A server has only one plugin directory.
+    /// The setting conflicts with the plugin settings that Vaultyard manages.
     #[error("is set by Vaultyard when spec.servers.plugins is used")]
     SetForPlugins,
     /// The file cannot be stored in a Secret.
@@ -93,16 +93,16 @@ pub enum Rule {
         /// The file name.
         name: String,
     },
-    /// The default version is an OpenBao version.
+    /// Vault needs an explicit version, because the default is an OpenBao version.
     #[error("Vault has no default version")]
     NoVersionOfVault,
-    /// A server uses one seal at a time.
+    /// Both `seal` and `formerSeal` are set.
     #[error("seal and formerSeal are mutually exclusive")]
     TwoSeals,
-    /// OpenBao has no such storage backend.
+    /// OpenBao does not support bucket storage.
     #[error("OpenBao does not support bucket storage")]
     NoBucketOfOpenBao,
-    /// Snapshots require raft.
+    /// Snapshots are configured with bucket storage, but require Raft.
     #[error("snapshots are not supported with bucket storage")]
     NoSnapshotsOfBucket,
     /// Emptying or restoring the data bucket would also affect the keys.
@@ -177,10 +177,10 @@ pub enum Rule {
         "the zone is too long: the cluster's DNS names would exceed the limit of 253 characters"
     )]
     ZoneTooLong,
-    /// external-dns accepts only one of them.
+    /// Both an ownership prefix and a suffix are set. external-dns accepts only one.
     #[error("prefix and suffix are mutually exclusive")]
     TwoAffixes,
-    /// The challenge record could not be created.
+    /// The `dns-01` challenge has no DNS provider to create its record.
     #[error("dns-01 requires an external DNS provider")]
     NobodyWritesProofs,
     /// The embedded DNS server serves only the cluster's own records.
@@ -204,13 +204,13 @@ pub enum Rule {
     /// The field configures an Ingress or Gateway, but none is declared.
     #[error("{field} requires an Ingress or a Gateway, but none is declared")]
     NothingInFront {
-        /// The field.
+        /// The field name.
         field: &'static str,
     },
     /// The field applies only to Google Cloud load balancers.
     #[error("{field} requires a Google Cloud load balancer, which {class} is not")]
     NotOfGoogle {
-        /// The field.
+        /// The field name.
         field: &'static str,
         /// The class that was given.
         class: String,
@@ -218,7 +218,7 @@ pub enum Rule {
     /// The Google Cloud load balancer does not support the field.
     #[error("{field} cannot be used with {class}")]
     NotAtGoogle {
-        /// The field.
+        /// The field name.
         field: &'static str,
         /// The class that was given.
         class: String,
@@ -226,34 +226,34 @@ pub enum Rule {
     /// The field configures a Gateway that Vaultyard does not manage.
     #[error("{field} cannot be set for a Gateway that Vaultyard does not manage")]
     OfTheGateway {
-        /// The field.
+        /// The field name.
         field: &'static str,
     },
-    /// An Ingress always terminates TLS.
+    /// TLS passthrough is set for an Ingress, which always terminates TLS.
     #[error("an Ingress does not support TLS passthrough")]
     PassthroughOfIngress,
     /// There would be no certificate at all.
     #[error("at least one certificate is required")]
     NoCertificates,
-    /// The API server would refuse it.
+    /// A label or annotation key is invalid.
     #[error("{name:?} is not a valid annotation or label key")]
     NotAKey {
         /// The invalid key.
         name: String,
     },
-    /// The API server would refuse it.
+    /// A label value is invalid.
     #[error("{value:?} is not a valid label value")]
     NotALabel {
         /// The invalid value.
         value: String,
     },
-    /// The API server would refuse the pods.
+    /// A toleration is invalid.
     #[error("a toleration {why}")]
     NoToleration {
         /// The violated requirement.
         why: &'static str,
     },
-    /// The API server would refuse the NetworkPolicy.
+    /// An egress rule is invalid.
     #[error("an egress {why}")]
     NoWayOut {
         /// The violated requirement, starting with `peer` or `port`.
@@ -265,7 +265,7 @@ pub enum Rule {
     /// A certificate could expire before pods receive its replacement.
     #[error("the lifetime must be at least 10m on Kubernetes: pods receive renewals with a delay")]
     OverBeforeItIsRenewed,
-    /// A running server would ignore the value, then fail at its next start.
+    /// A reloadable setting is invalid. A running server would ignore it, then fail at its next start.
     #[error("the servers cannot start with {name} set to {value}")]
     NoLevel {
         /// The setting.

@@ -19,17 +19,17 @@ enum Dialect {
     Structural,
 }
 
-/// The JSON schema of a `VaultCluster`, for editors. Fields of later versions are not in it.
+/// Returns the JSON schema of a `VaultCluster` for editors, without the fields reserved for later versions.
 pub fn schema() -> String {
     schema_of(DocumentKind::Cluster)
 }
 
-/// The JSON schema of a `Pipeline`, for editors.
+/// Returns the JSON schema of a `Pipeline` for editors.
 pub fn pipeline_schema() -> String {
     schema_of(DocumentKind::Pipeline)
 }
 
-/// The JSON schema of a `Verification`, for editors.
+/// Returns the JSON schema of a `Verification` for editors.
 pub fn verification_schema() -> String {
     schema_of(DocumentKind::Verification)
 }
@@ -42,7 +42,7 @@ fn schema_of(kind: DocumentKind) -> String {
     format!("{:#}\n", Json::Object(schema))
 }
 
-/// The custom resource definition of a `VaultCluster`, as YAML.
+/// Returns the CRD of `VaultCluster` as YAML.
 ///
 /// It has the fields that apply on Kubernetes and no defaults, so that objects are stored as written and Vaultyard
 /// applies the same defaults on every target.

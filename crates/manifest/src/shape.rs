@@ -127,26 +127,26 @@ impl Object {
         self.fields.iter().find(|field| field.name == name)
     }
 
-    /// The names of the fields that can be used.
+    /// Returns the field names, excluding those reserved for a later version.
     pub(crate) fn usable(&self) -> Vec<String> {
         let usable = self.fields.iter().filter(|f| f.shape.support != Support::Planned);
         usable.map(|field| field.name.clone()).collect()
     }
 }
 
-/// The shape of a `VaultCluster`.
+/// Returns the shape of a `VaultCluster`.
 pub(crate) fn for_cluster() -> &'static Shape {
     static SHAPE: LazyLock<Shape> = LazyLock::new(for_type::<VaultCluster>);
     &SHAPE
 }
 
-/// The shape of a `Pipeline`.
+/// Returns the shape of a `Pipeline`.
 pub(crate) fn for_pipeline() -> &'static Shape {
     static SHAPE: LazyLock<Shape> = LazyLock::new(for_type::<Pipeline>);
     &SHAPE
 }
 
-/// The shape of a `Verification`.
+/// Returns the shape of a `Verification`.
 pub(crate) fn for_verification() -> &'static Shape {
     static SHAPE: LazyLock<Shape> = LazyLock::new(for_type::<Verification>);
     &SHAPE
@@ -167,7 +167,7 @@ impl Shape {
         }
     }
 
-    /// The object, when it is one.
+    /// Returns the object shape, or `None` for any other type.
     pub(crate) fn object(&self) -> Option<&Object> {
         match &self.kind {
             Kind::Object(object) => Some(object),

@@ -1,12 +1,12 @@
-//! The text of a file, and its lines.
+//! Validates source text and maps positions to lines.
 
 use crate::finding::{At, Excerpt, Finding, Findings, Problem};
 use crate::yaml::Unreadable;
 
-/// The largest file that is read, in bytes. A real document has a few hundred.
+/// The maximum document size, in bytes.
 pub const LARGEST: usize = 1024 * 1024;
 
-/// A file as text: no control characters, of bounded size.
+/// The text of a file, validated for size and control characters.
 pub(crate) struct Source<'a> {
     file: &'a str,
     text: &'a str,
@@ -63,7 +63,7 @@ impl<'a> Source<'a> {
         Self { file, text: "", lines: Vec::new(), limit: 0, next: None }
     }
 
-    /// The whole text, without a byte-order mark.
+    /// Returns the whole text, without a byte order mark.
     pub(crate) fn text(&self) -> &'a str {
         self.text
     }
@@ -109,7 +109,7 @@ impl<'a> Source<'a> {
         Findings::new(vec![finding])
     }
 
-    /// Line and column of a byte offset.
+    /// Returns the line and column of a byte offset.
     fn position(&self, offset: usize) -> At {
         let before = lines(self.text.get(..offset).unwrap_or_default());
         let column = before.last().map_or(0, |line| line.chars().count()) + 1;

@@ -14,7 +14,7 @@ const SETTINGS_HINT: &str =
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Chosen<'a> {
     pub(crate) root: &'a Node,
-    /// From 1; `None` when the file holds one document only.
+    /// The 1-based document number, or `None` if the file has only one document.
     pub(crate) number: Option<usize>,
 }
 
@@ -22,11 +22,11 @@ pub(crate) struct Chosen<'a> {
 enum Class<'a> {
     /// The requested kind, or a missing or misspelt one, which validation reports.
     Wanted,
-    /// Something else.
+    /// A document of another kind.
     Other(&'a Node),
 }
 
-/// The one document of the `wanted` kind.
+/// Returns the single document of the `wanted` kind.
 ///
 /// Any other document, including a second one of this kind, is a finding: no part of a file is ignored.
 pub(crate) fn document<'a>(

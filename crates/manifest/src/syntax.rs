@@ -12,7 +12,7 @@ pub use crate::spelling::{did_you_mean, nearest};
 /// Parses the non-empty documents of a file of at most `limit` bytes. `file` is used only to label findings.
 ///
 /// # Errors
-/// Invalid YAML, duplicate keys, tags and merge keys, or a file that exceeds a limit.
+/// Fails on invalid YAML, duplicate keys, tags or merge keys, or if the file exceeds a limit.
 pub fn documents(file: &str, content: &[u8], limit: usize) -> Result<Vec<Node>, Findings> {
     let Decoded { bytes, broken } = Encoding::detect(content).read(content);
     let source = Source::limited(file, &bytes, broken, limit)?;

@@ -1,7 +1,6 @@
 //! Parses YAML into a tree that records the position of every key and value.
 //!
-//! The events come from the parser; what is built from them is bounded in depth and size, so that
-//! neither nesting nor aliases can exhaust memory or stack.
+//! The tree is limited in depth and size, so that neither nesting nor aliases can exhaust the memory or the stack.
 
 use std::collections::HashMap;
 
@@ -30,7 +29,7 @@ pub enum Unreadable {
         /// The size limit.
         limit: usize,
     },
-    /// Not UTF-8.
+    /// The file is not valid UTF-8.
     #[error("is not UTF-8 text")]
     NotUtf8,
     /// An unpaired surrogate or a truncated code unit.
@@ -39,12 +38,12 @@ pub enum Unreadable {
     /// A character that YAML does not allow.
     #[error("contains the control character {0:?}")]
     ControlCharacter(char),
-    /// Not YAML.
+    /// The file is not valid YAML.
     #[error("is not valid YAML: {detail}")]
     Syntax {
         /// The parser's message.
         detail: String,
-        /// The usual cause.
+        /// A hint about the usual cause.
         hint: Option<&'static str>,
     },
     /// The nesting exceeds the depth limit.
@@ -84,7 +83,7 @@ impl Unreadable {
 
 /// The documents of a stream and their YAML-level errors.
 pub(crate) struct Read {
-    /// Empty ones are left out.
+    /// The non-empty documents.
     pub(crate) documents: Vec<Node>,
     /// Recoverable errors: duplicate keys, tags and merge keys.
     pub(crate) findings: Vec<Finding>,
@@ -93,7 +92,7 @@ pub(crate) struct Read {
 /// Reads a stream of documents.
 ///
 /// # Errors
-/// One finding when the stream cannot be read to its end.
+/// Returns a single finding if the stream cannot be parsed to its end.
 pub(crate) fn read(source: &Source<'_>) -> Result<Read, Findings> {
     let mut options = granit_parser::options! {
         flow_nesting_limit: DEEPEST,
@@ -347,7 +346,7 @@ impl<'a> Builder<'a> {
         self.findings.push(finding);
     }
 
-    /// The path of the value that comes next.
+    /// Returns the path of the next value.
     fn path(&self) -> String {
         let mut path = String::new();
         for open in &self.open {

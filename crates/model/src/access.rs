@@ -10,10 +10,10 @@ pub enum Identity {
 }
 
 impl Identity {
-    /// Both.
+    /// All certificate identities.
     pub const ALL: [Self; 2] = [Self::Vaultyard, Self::Administrator];
 
-    /// The name of its policy, its role and its certificate (common name).
+    /// Returns the name of its policy and role, which is also its certificate's common name.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Vaultyard => "vaultyard",
@@ -32,10 +32,10 @@ pub enum ServiceIdentity {
 }
 
 impl ServiceIdentity {
-    /// All of them.
+    /// All service account identities.
     pub const ALL: [Self; 2] = [Self::Administrator, Self::TokenReviewer];
 
-    /// The name of its role.
+    /// Returns the name of its Kubernetes auth role.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Administrator => "administrator",

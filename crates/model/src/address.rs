@@ -9,7 +9,7 @@ use crate::DnsName;
 /// only as long as its pod.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Address {
-    /// The host.
+    /// The host name or IP address.
     pub host: Host,
     /// The TCP port.
     pub port: u16,

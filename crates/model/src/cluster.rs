@@ -59,33 +59,33 @@ use crate::{ClusterName, Namespace, ServerName, Software, Value, Version, Zone};
 /// A complete `VaultCluster` document. Constructed only by `vaultyard-manifest`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Cluster {
-    /// `metadata.name`.
+    /// The cluster's name (`metadata.name`).
     pub name: ClusterName,
     /// `metadata.namespace`: the Kubernetes namespace of the servers and proxies.
     pub namespace: Namespace,
-    /// `spec.servers`.
+    /// The servers' software, replicas and placement (`spec.servers`).
     pub servers: Servers,
     /// `spec.seal`: the auto-unseal mechanism. Without it, Vaultyard unseals the servers.
     pub seal: Option<Seal>,
     /// `spec.formerSeal`: the seal that the servers are migrating away from. Excludes `seal`.
     pub former_seal: Option<Seal>,
-    /// `spec.keys`.
+    /// The unseal key settings (`spec.keys`).
     pub keys: Keys,
-    /// `spec.snapshots`.
+    /// The snapshot schedule and store (`spec.snapshots`).
     pub snapshots: Snapshots,
-    /// `spec.certificates`.
+    /// The certificate issuers (`spec.certificates`).
     pub certificates: Certificates,
-    /// `spec.dns`.
+    /// The DNS zone, host name and provider (`spec.dns`).
     pub dns: Dns,
-    /// `spec.ingress`.
+    /// The proxy and Ingress or Gateway settings (`spec.ingress`).
     pub ingress: Ingress,
-    /// `spec.monitoring`.
+    /// The monitoring objects to create (`spec.monitoring`).
     pub monitoring: Monitoring,
-    /// `spec.kubernetes`.
+    /// The Kubernetes object and pod settings (`spec.kubernetes`).
     pub kubernetes: Kubernetes,
-    /// `spec.settings` and its related fields.
+    /// The settings files and their secrets (`spec.settings` and related fields).
     pub settings: SettingsSpec,
-    /// `spec.images`.
+    /// The image sources and policy (`spec.images`).
     pub images: Images,
 }
 
@@ -176,7 +176,7 @@ impl Replicas {
     /// The values allowed in documents.
     pub const ALLOWED: [u8; 5] = [1, 3, 5, 7, 9];
 
-    /// The number, when it is one of [`Self::ALLOWED`].
+    /// Returns the replica count, or `None` if it is not one of [`Self::ALLOWED`].
     pub fn new(count: u64) -> Option<Self> {
         let count = u8::try_from(count).ok()?;
         Self::ALLOWED.contains(&count).then_some(Self(count))
@@ -285,7 +285,7 @@ impl Proxy {
 /// An IP network in CIDR notation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Network {
-    /// The address.
+    /// The network's base address.
     pub address: IpAddr,
     /// The prefix length, in bits.
     pub prefix: u8,
@@ -298,7 +298,7 @@ impl fmt::Display for Network {
 }
 
 impl Network {
-    /// Reads `10.0.0.0/8`, `::1/128` or a single address.
+    /// Parses `10.0.0.0/8`, `::1/128` or a single address.
     pub fn parse(text: &str) -> Option<Self> {
         let (address, prefix) = match text.split_once('/') {
             Some((address, prefix)) => (address, Some(prefix)),
@@ -346,7 +346,7 @@ pub enum Guarded {
 }
 
 impl Guarded {
-    /// All of them, in the order of the documentation.
+    /// All guarded operations, in documentation order.
     pub const ALL: [Self; 8] = [
         Self::Init,
         Self::Unseal,
@@ -376,9 +376,9 @@ impl Guarded {
 /// One server of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// Its name.
+    /// The server's name.
     pub name: ServerName,
-    /// Its zone.
+    /// The zone that the server is assigned to.
     pub zone: Zone,
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 /// An invalid duration.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("is not a duration; write for example 300ms, 30s, 10m, 1h30m or 720h")]
+#[error("is not a duration; expected a value such as 300ms, 30s, 10m, 1h30m or 720h")]
 pub struct DurationError;
 
 /// Parses the format of Go's `time.ParseDuration` and Kubernetes' `metav1.Duration`, restricted to whole numbers and

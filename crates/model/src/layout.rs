@@ -7,13 +7,13 @@ use crate::{Address, ServerName, Zone};
 
 /// The standard API port of the servers and the proxy.
 pub const API_PORT: u16 = 8200;
-/// The port between servers.
+/// The port for raft and request forwarding between servers.
 pub const CLUSTER_PORT: u16 = 8201;
 /// The API and cluster ports of a rehearsal. Its servers can connect to no other ports, and so to no other cluster.
 pub const REHEARSAL_PORTS: [u16; 2] = [18200, 18201];
 /// The port of Vaultyard's own metrics, on the proxy's address.
 pub const METRICS_PORT: u16 = 8202;
-/// The port of the embedded DNS server: unprivileged, and not that of multicast DNS.
+/// The port of the embedded DNS server. It is unprivileged and avoids the multicast DNS port.
 pub const DNS_PORT: u16 = 8053;
 
 /// The broadcast address of 127.0.0.0/8: nothing can listen on it.
@@ -26,33 +26,33 @@ pub struct Layout {
     pub proxy: SocketAddr,
     /// The embedded DNS server, UDP and TCP.
     pub dns: SocketAddr,
-    /// `/metrics` of Vaultyard itself.
+    /// The address of Vaultyard's own `/metrics` endpoint.
     pub metrics: SocketAddr,
     /// The servers, by ordinal.
     pub servers: Vec<ServerPlace>,
 }
 
-/// Where one server is.
+/// The zone and listen addresses of one local server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerPlace {
-    /// Its name.
+    /// The server's name.
     pub name: ServerName,
-    /// Its zone.
+    /// The server's zone.
     pub zone: Zone,
-    /// Its API.
+    /// The API address.
     pub api: SocketAddr,
-    /// Raft and request forwarding.
+    /// The address for raft and request forwarding.
     pub cluster: SocketAddr,
 }
 
 /// A server's zone and address, on any target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Site {
-    /// Its name.
+    /// The server's name.
     pub name: ServerName,
     /// Its zone; `None` while that is not known.
     pub zone: Option<Zone>,
-    /// Its API.
+    /// The API address.
     pub address: Address,
 }
 
@@ -80,7 +80,7 @@ impl Layout {
     /// Like [`Self::beginning_at`], but for this number of servers instead of the declared one.
     ///
     /// # Errors
-    /// [`LayoutError`]
+    /// [`LayoutError`] if `first` is not a loopback address or too few follow it.
     pub fn for_servers(
         cluster: &Cluster,
         servers: u8,
@@ -130,8 +130,8 @@ impl Layout {
         })
     }
 
-    /// Everything on one address, for platforms whose loopback has only one: the proxy on 8200,
-    /// server 0 on 8210 and 8211, server 1 on 8220 and 8221, and so on.
+    /// Puts all listeners on one address, for platforms whose loopback has only one: the proxy on 8200, server 0 on
+    /// 8210 and 8211, server 1 on 8220 and 8221, and so on.
     fn by_port(members: Vec<Member>, address: Ipv4Addr) -> Self {
         let ip = IpAddr::V4(address);
         let place = |member: Member| {
@@ -151,7 +151,7 @@ impl Layout {
         }
     }
 
-    /// The URL clients use.
+    /// Returns the URL that clients use.
     pub fn url(&self) -> String {
         format!("https://{}", self.proxy)
     }

@@ -20,7 +20,7 @@ pub struct Mount {
     pub namespace: String,
     /// The mount path, without a trailing slash.
     pub path: String,
-    /// The category.
+    /// Whether it is an auth method or a secrets engine.
     pub purpose: Purpose,
     /// The mount type: `kv`, `ldap` and so on.
     pub kind: String,

@@ -5,7 +5,7 @@ use std::fmt;
 /// An invalid name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
-    /// Nothing was given.
+    /// The name is empty.
     #[error("is empty")]
     Empty,
     /// The name is too long for the names derived from it.
@@ -45,10 +45,10 @@ fn label(text: &str, most: usize) -> Result<(), NameError> {
 pub struct ClusterName(String);
 
 impl ClusterName {
-    /// The longest name, in characters.
+    /// The maximum name length, in characters.
     pub const LONGEST: usize = 40;
 
-    /// Checks the text.
+    /// Validates a cluster name.
     ///
     /// # Errors
     /// [`NameError`] when it is not a DNS label of at most [`Self::LONGEST`] characters.
@@ -57,12 +57,12 @@ impl ClusterName {
         Ok(Self(text.to_owned()))
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The server with this ordinal, counted from 0 as a StatefulSet does.
+    /// Returns the name of the server with this zero-based StatefulSet ordinal.
     pub fn server(&self, ordinal: u8) -> ServerName {
         ServerName { text: format!("{}-{ordinal}", self.0), ordinal }
     }
@@ -80,10 +80,10 @@ impl ClusterName {
 pub struct Namespace(String);
 
 impl Namespace {
-    /// The longest name, in characters.
+    /// The maximum name length, in characters.
     pub const LONGEST: usize = 52;
 
-    /// Checks the text.
+    /// Validates a namespace name.
     ///
     /// # Errors
     /// [`NameError`] when it is not a DNS label of at most [`Self::LONGEST`] characters.
@@ -97,7 +97,7 @@ impl Namespace {
         Self(cluster.0.clone())
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -117,7 +117,7 @@ pub struct ServerName {
 }
 
 impl ServerName {
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.text
     }
@@ -127,7 +127,7 @@ impl ServerName {
         self.ordinal
     }
 
-    /// Whether this is the one server that may initialise the cluster.
+    /// Returns whether this is the one server that may initialise the cluster.
     pub fn initialises(&self) -> bool {
         self.ordinal == 0
     }
@@ -138,7 +138,7 @@ impl ServerName {
 pub struct Zone(String);
 
 impl Zone {
-    /// Checks the text.
+    /// Validates a zone name.
     ///
     /// # Errors
     /// [`NameError`] when it is not a DNS label.
@@ -147,7 +147,7 @@ impl Zone {
         Ok(Self(text.to_owned()))
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -158,10 +158,10 @@ impl Zone {
 pub struct DnsName(String);
 
 impl DnsName {
-    /// Checks the text: labels by RFC 1123, together at most 253 characters.
+    /// Validates a DNS name: RFC 1123 labels, at most 253 characters in total.
     ///
     /// # Errors
-    /// [`NameError`] for the first label that is wrong.
+    /// [`NameError`] for the first invalid label.
     pub fn new(text: &str) -> Result<Self, NameError> {
         let text = text.strip_suffix('.').unwrap_or(text);
         if text.len() > 253 {
@@ -173,7 +173,7 @@ impl DnsName {
         Ok(Self(text.to_owned()))
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -183,10 +183,10 @@ impl DnsName {
         self.0 == zone.0 || self.0.strip_suffix(&zone.0).is_some_and(|rest| rest.ends_with('.'))
     }
 
-    /// The name with one more label in front.
+    /// Returns the name with `label` prepended.
     ///
     /// # Errors
-    /// [`NameError`] when the label is wrong or the whole becomes too long.
+    /// [`NameError`] if the label is invalid or the resulting name is too long.
     pub fn child(&self, label: &str) -> Result<Self, NameError> {
         Self::new(&format!("{label}.{}", self.0))
     }

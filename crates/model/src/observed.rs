@@ -59,13 +59,13 @@ impl Observed {
         if self.agrees_by_raft() { servers > all / 2 } else { servers > 0 }
     }
 
-    /// Whether `server` is known to be a voter.
+    /// Returns whether `server` is a voter, or `None` if that is unknown.
     pub fn voter(&self, server: &ServerName) -> Option<bool> {
         let peers = self.peers.as_ref()?;
         Some(peers.iter().any(|peer| peer.server == *server && peer.voter))
     }
 
-    /// How many servers are unsealed.
+    /// Returns the number of unsealed servers.
     pub fn unsealed(&self) -> usize {
         let unsealed = |seen: &&ServerSeen| seen.state().is_some_and(State::is_unsealed);
         self.servers.values().filter(unsealed).count()
@@ -75,7 +75,7 @@ impl Observed {
 /// The observed state of one server.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ServerSeen {
-    /// Its process.
+    /// The state of its process.
     pub process: ProcessSeen,
     /// Its health response, or the error message if it did not respond.
     pub health: Result<Health, String>,
@@ -87,7 +87,7 @@ pub struct ServerSeen {
     pub last_end: Option<LastEnd>,
     /// The free space on its data disk, in bytes; `None` if unknown.
     pub free_bytes: Option<u64>,
-    /// What its process has used so far; `None` when the process is on another machine.
+    /// The cumulative resource usage of its process; `None` if the process is on another machine.
     pub usage: Option<Usage>,
 }
 
@@ -102,7 +102,7 @@ impl ServerSeen {
         self.health.as_ref().ok()?.version.as_ref()
     }
 
-    /// The id of its process, while that runs.
+    /// Returns its process ID, if it is running.
     pub fn pid(&self) -> Option<u32> {
         self.process.pid()
     }
@@ -146,7 +146,7 @@ pub enum ProcessSeen {
 }
 
 impl ProcessSeen {
-    /// Its id, while it runs.
+    /// Returns the process ID, if it is running.
     pub fn pid(&self) -> Option<u32> {
         match self {
             Self::Running { pid, .. } => Some(*pid),
@@ -177,10 +177,10 @@ pub struct Exit {
     pub no_space: bool,
 }
 
-/// The answer of `sys/health`.
+/// The response of `sys/health`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Health {
-    /// Its state.
+    /// The server state, derived from the status code.
     pub state: State,
     /// The version it runs.
     pub version: Option<Version>,
@@ -189,13 +189,13 @@ pub struct Health {
 /// The state of a server, from the status code of `sys/health`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum State {
-    /// 501
+    /// Not initialised (status 501).
     Uninitialised,
-    /// 503
+    /// Sealed (status 503).
     Sealed,
-    /// 429
+    /// An unsealed standby (status 429).
     Standby,
-    /// 200
+    /// The active server (status 200).
     Active,
     /// 530, HashiCorp Vault only: the server found its own removal from raft in its log. It neither unseals nor serves,
     /// even after it is added again (hashicorp/vault#31732, #32099).
@@ -203,23 +203,22 @@ pub enum State {
 }
 
 impl State {
-    /// Standby or active.
+    /// Returns whether the server is a standby or active.
     pub fn is_unsealed(self) -> bool {
         matches!(self, Self::Standby | Self::Active)
     }
 }
 
-/// The answer of `sys/seal-status`.
+/// The response of `sys/seal-status`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SealStatus {
     /// Whether it is initialised, directly or by joining.
     pub initialized: bool,
     /// Whether it is sealed.
     pub sealed: bool,
-    /// How many shares are needed; 0 while the seal's configuration is not known (a joiner that
-    /// has not fetched the challenge).
+    /// The number of shares required; 0 until a joining server has fetched the seal configuration.
     pub threshold: u8,
-    /// How many shares there are.
+    /// The total number of shares.
     pub shares: u8,
     /// How many shares were submitted in the current attempt.
     pub progress: u8,
@@ -227,7 +226,7 @@ pub struct SealStatus {
     pub migration: bool,
 }
 
-/// The answer of `sys/leader`.
+/// The response of `sys/leader`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeaderSeen {
     /// Whether this server is the leader.
@@ -243,7 +242,7 @@ pub struct LeaderSeen {
 /// A member of the raft configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Peer {
-    /// Its name: raft node ids are server names.
+    /// The server's name, which is also its raft node ID.
     pub server: ServerName,
     /// Whether it votes.
     pub voter: bool,

@@ -13,7 +13,7 @@ use crate::{ClusterName, Namespace};
 /// The environments of a cluster, and the gates that a release must pass.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pipeline {
-    /// Its name.
+    /// The pipeline's name.
     pub name: ClusterName,
     /// The document that all environments share.
     pub base: PathBuf,
@@ -45,7 +45,7 @@ pub struct Signing {
 /// An endpoint that receives notifications.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Webhook {
-    /// The address.
+    /// The URL that notifications are sent to.
     pub url: Page,
     /// The file with the secret that notifications are signed with.
     pub secret_file: PathBuf,
@@ -54,13 +54,13 @@ pub struct Webhook {
 /// One cluster of a pipeline.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Environment {
-    /// Its name.
+    /// The environment's name.
     pub name: ClusterName,
     /// Its location on Kubernetes; `None` if `--target` decides, and for a rehearsal.
     pub kubernetes: Option<KubernetesPlace>,
     /// Its previous name, whose cluster, history and approvers it keeps.
     pub renamed_from: Option<ClusterName>,
-    /// The ID of the cluster that it leaves. The next release goes to its present location.
+    /// The ID of the cluster that this environment moves away from. The next release goes to its current location.
     pub replaces_cluster: Option<String>,
     /// The overlay document, whose fields replace those of the base.
     pub overlay: Option<PathBuf>,
@@ -89,7 +89,7 @@ pub struct KubernetesPlace {
     pub namespace: Option<Namespace>,
 }
 
-/// See [`Environment::rehearsal`].
+/// The settings of a rehearsal environment. See [`Environment::rehearsal`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rehearsal {
     /// The rehearsed environment.
@@ -123,9 +123,9 @@ pub struct Approvals {
 pub struct Window {
     /// The days on which it begins.
     pub days: Vec<Weekday>,
-    /// When it begins.
+    /// The start time of day.
     pub from: Time,
-    /// When it ends.
+    /// The end time of day.
     pub until: Time,
     /// The time zone of the days and times.
     pub time_zone: TimeZone,
@@ -134,9 +134,9 @@ pub struct Window {
 /// A period in which an environment must not be changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Freeze {
-    /// When it begins.
+    /// The start of the freeze.
     pub from: Timestamp,
-    /// When it ends.
+    /// The end of the freeze.
     pub until: Timestamp,
     /// The reason for the freeze.
     pub reason: String,

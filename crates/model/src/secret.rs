@@ -12,12 +12,12 @@ impl Secret {
         Self(Zeroizing::new(bytes))
     }
 
-    /// Returns the bytes. Every call deserves attention in review.
+    /// Returns the plaintext bytes. Callers must not log them.
     pub fn expose(&self) -> &[u8] {
         &self.0
     }
 
-    /// The secret as text, for tokens and encoded shares; `None` when it is not UTF-8.
+    /// Returns the secret as text, or `None` if it is not UTF-8.
     pub fn expose_text(&self) -> Option<&str> {
         std::str::from_utf8(&self.0).ok()
     }

@@ -14,7 +14,7 @@ pub enum Software {
 }
 
 impl Software {
-    /// The name in documents and paths.
+    /// Returns the name used in documents and paths.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::OpenBao => "openbao",

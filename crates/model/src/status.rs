@@ -7,11 +7,11 @@ use crate::{Address, ClusterName, ServerName, Version, Zone};
 /// The status of a cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Status {
-    /// The cluster.
+    /// The cluster's name.
     pub name: ClusterName,
     /// `local` or `kubernetes`.
     pub target: &'static str,
-    /// The phase.
+    /// The lifecycle phase.
     pub phase: Phase,
     /// One sentence that explains why it is not `Ready`, or summarises its state.
     pub reason: String,
@@ -19,22 +19,22 @@ pub struct Status {
     pub address: String,
     /// The servers, by ordinal.
     pub servers: Vec<ServerStatus>,
-    /// The controllers.
+    /// The status of each controller.
     pub controllers: Vec<ControllerStatus>,
-    /// The conditions.
+    /// The Kubernetes-style status conditions.
     pub conditions: Vec<Condition>,
 }
 
 /// The phase of a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
-    /// Nothing runs yet.
+    /// Nothing is running yet.
     Pending,
     /// Not yet `Ready` for the first time: not every server is a voter.
     Initialising,
-    /// Every server is an unsealed, caught-up voter of the right version, and the probe reads.
+    /// Every server is an unsealed, caught-up voter of the declared version, and the probe read succeeds.
     Ready,
-    /// It was `Ready`, and something is missing.
+    /// The cluster has been `Ready`, but now has a health issue.
     Degraded,
     /// A planned change is under way.
     Upgrading,
@@ -63,10 +63,10 @@ impl Phase {
     }
 }
 
-/// One server.
+/// The status of one server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerStatus {
-    /// Its name.
+    /// The server's name.
     pub name: ServerName,
     /// Its zone; `None` while that is not known.
     pub zone: Option<Zone>,
@@ -78,7 +78,7 @@ pub struct ServerStatus {
     pub initialized: Option<bool>,
     /// Whether it is sealed.
     pub sealed: Option<bool>,
-    /// Its role.
+    /// Whether it is the leader or a standby.
     pub role: Role,
     /// Whether it votes.
     pub voter: Option<bool>,
@@ -97,11 +97,11 @@ pub struct ServerStatus {
 /// The role of a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// It serves requests.
+    /// The active server, which serves requests.
     Leader,
-    /// It follows.
+    /// An unsealed server that follows the leader.
     Standby,
-    /// It does neither.
+    /// Neither the leader nor a standby.
     None,
 }
 
@@ -121,7 +121,7 @@ impl Role {
 pub struct CertificateStatus {
     /// Serial number, hexadecimal.
     pub serial: String,
-    /// The end of its validity.
+    /// The expiry time.
     pub not_after: Timestamp,
 }
 
@@ -143,7 +143,7 @@ pub struct ControllerStatus {
 pub struct Condition {
     /// The condition type: `Ready`, `KeyBesideData`, `RootToken`, ...
     pub kind: &'static str,
-    /// Whether it holds.
+    /// Whether the condition is true.
     pub holds: bool,
     /// The machine-readable reason.
     pub reason: &'static str,

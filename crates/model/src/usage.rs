@@ -6,18 +6,18 @@
 
 use std::time::{Duration, SystemTime};
 
-/// Progress must add up within this window, so that idle noise never does.
+/// The window over which progress is measured, so that idle activity never accumulates to a threshold.
 const WINDOW: Duration = Duration::from_secs(5);
-/// Far more than health checks, heartbeats and log lines transfer in one window.
+/// The I/O per window that counts as progress, in bytes. Health checks, heartbeats and logs use far less.
 const IO_PROGRESS: u64 = 4 << 20;
-/// A tenth of one core, in milliseconds for each window.
+/// The CPU time per window that counts as progress, in milliseconds: a tenth of one core.
 const CPU_PROGRESS: u64 = 500;
-/// CPU time without any I/O counts for no longer than this: a process can also spin forever.
+/// How long CPU time without I/O counts as progress. The limit catches a process that spins forever.
 const CPU_ONLY_LIMIT: Duration = Duration::from_mins(30);
 /// The length of a clock tick in `/proc`, which Linux fixes at 100 Hz.
 const TICK: Duration = Duration::from_millis(10);
 
-/// What a process has used since it started.
+/// The cumulative resource usage of a process.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Usage {
     /// CPU time, in user and kernel mode.
@@ -51,7 +51,7 @@ impl Usage {
     }
 }
 
-/// Tracks when one process last made progress. Times are on any clock that the caller keeps to.
+/// Tracks when one process last made progress. The caller must use one clock for all times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Meter {
     started: Duration,

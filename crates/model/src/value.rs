@@ -13,7 +13,7 @@ pub enum Value {
     Integer(i64),
     /// A number with a fraction.
     Float(f64),
-    /// Text.
+    /// A string.
     Text(String),
     /// A list, in order.
     List(Vec<Value>),
@@ -22,7 +22,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// A map without entries.
+    /// Returns an empty map.
     pub fn empty_map() -> Self {
         Self::Map(BTreeMap::new())
     }

@@ -12,7 +12,7 @@ const PLACEHOLDER: &str = "{environment}";
 /// The checks, in the order in which they run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verification {
-    /// Names are unique.
+    /// The checks, each with a unique name.
     pub checks: Vec<Check>,
 }
 
@@ -70,41 +70,41 @@ impl Check {
 /// How a check logs in. Secrets are read from files that only their owner may read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CheckLogin {
-    /// With a token in a file.
+    /// Use a token from a file.
     Token {
-        /// The file.
+        /// The path of the token file.
         file: PathBuf,
     },
     /// The auth method `userpass`.
     Userpass {
-        /// Where it is mounted.
+        /// The mount path of the auth method.
         mount: EnginePath,
-        /// The user.
+        /// The user name.
         user: String,
         /// The file with the password.
         password_file: PathBuf,
     },
     /// The auth method `approle`.
     AppRole {
-        /// Where it is mounted.
+        /// The mount path of the auth method.
         mount: EnginePath,
-        /// The file with the role's identifier.
+        /// The file with the role ID.
         role_id_file: PathBuf,
-        /// The file with its secret.
+        /// The file with the secret ID.
         secret_id_file: PathBuf,
     },
     /// The auth methods `kubernetes` and `jwt`.
     Jwt {
-        /// Where it is mounted.
+        /// The mount path of the auth method.
         mount: EnginePath,
-        /// The role.
+        /// The role to log in as.
         role: String,
         /// The file with the token.
         token_file: PathBuf,
     },
     /// The auth method `cert`.
     Certificate {
-        /// Where it is mounted.
+        /// The mount path of the auth method.
         mount: EnginePath,
         /// The role, if one is named.
         role: Option<String>,
@@ -138,18 +138,18 @@ pub enum Probe {
     Login,
     /// A secret is written, read back and deleted.
     KeyValue {
-        /// Where the engine is mounted.
+        /// The mount path of the secrets engine.
         mount: EnginePath,
-        /// The secret.
+        /// The path of the test secret within the mount.
         path: String,
         /// The version of the engine; `None` to detect it.
         version: Option<KvVersion>,
     },
     /// A text is encrypted and decrypted.
     Transit {
-        /// Where the engine is mounted.
+        /// The mount path of the secrets engine.
         mount: EnginePath,
-        /// The key.
+        /// The name of the transit key.
         key: String,
     },
     /// A request and its expected response, which can be an error.
@@ -176,10 +176,10 @@ pub enum KvVersion {
     V2,
 }
 
-/// See [`Probe::Dns`].
+/// The expected result of a DNS lookup. See [`Probe::Dns`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExpectedName {
-    /// The name.
+    /// The host name to resolve.
     pub name: DnsName,
     /// The authoritative server to query; `None` for the system resolver.
     pub server: Option<NameServer>,
@@ -187,7 +187,7 @@ pub struct ExpectedName {
     pub network: Option<Network>,
 }
 
-/// See [`Probe::Metric`].
+/// The expected range of a metric. See [`Probe::Metric`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExpectedMetric {
     /// The Prometheus metric name. All its series are summed.
@@ -198,7 +198,7 @@ pub struct ExpectedMetric {
     pub most: Option<u32>,
 }
 
-/// See [`Probe::Request`].
+/// A request and its expected response. See [`Probe::Request`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExpectedAnswer {
     /// GET, LIST, POST, PUT or DELETE.
@@ -207,7 +207,7 @@ pub struct ExpectedAnswer {
     pub path: String,
     /// The body, as JSON.
     pub body: Option<String>,
-    /// The status code.
+    /// The expected HTTP status code.
     pub status: u16,
     /// Text that one of the response's errors must contain.
     pub error: Option<String>,

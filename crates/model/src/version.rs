@@ -6,7 +6,7 @@ use std::fmt;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version(semver::Version);
 
-/// The releases that differ in their patch level only: `2.7`.
+/// A minor release series, such as `2.7`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Minor {
     major: u64,
@@ -19,7 +19,7 @@ pub struct Minor {
 pub struct VersionError;
 
 impl Version {
-    /// Reads `2.7.2`, `v2.7.2` or `1.21.1+ent`.
+    /// Parses a version such as `2.7.2`, `v2.7.2` or `1.21.1+ent`.
     ///
     /// # Errors
     /// [`VersionError`] when it is not a semantic version.
@@ -33,7 +33,7 @@ impl Version {
         Minor::new(self.0.major, self.0.minor)
     }
 
-    /// Its patch level.
+    /// Returns the patch level.
     pub fn patch(&self) -> u64 {
         self.0.patch
     }
@@ -45,7 +45,7 @@ impl Minor {
         self.major == other.major && self.minor > other.minor
     }
 
-    /// `MAJOR.MINOR`.
+    /// Creates the release series `MAJOR.MINOR`.
     pub const fn new(major: u64, minor: u64) -> Self {
         Self { major, minor }
     }

@@ -14,7 +14,7 @@ use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
 use crate::folder::APPROVALS;
 use crate::{Folder, PipelineError};
 
-/// How long an expired approval is still mentioned.
+/// How long an expired approval is still reported in messages.
 const MENTIONED: SignedDuration = SignedDuration::from_hours(24 * 7);
 
 /// Returns the people who cannot approve this release.
@@ -88,7 +88,7 @@ impl Folder {
         Ok(votes.tally(&authors(release, &state), is_void, now))
     }
 
-    /// Returns the ids of the approvals and exceptions that do not count if a change to this release starts now.
+    /// Returns the IDs of the approvals and exceptions that become void if a change to this release starts now.
     pub(crate) fn approvals_to_void(
         &self,
         environment: &ClusterName,

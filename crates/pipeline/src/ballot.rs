@@ -17,7 +17,7 @@ use crate::approvals::authors;
 use crate::folder::APPROVALS;
 use crate::{Folder, PipelineError};
 
-/// What an approver decides about.
+/// The subject of an approver's decision.
 #[derive(Clone, Copy)]
 pub enum Subject<'a> {
     /// A release.
@@ -28,7 +28,7 @@ pub enum Subject<'a> {
 
 /// A decision about one change of one environment, before it is signed.
 pub struct Ballot<'a> {
-    /// The environment.
+    /// The environment that the decision applies to.
     pub environment: ClusterName,
     /// The people who cannot approve. The caller may add those that only its own checkout shows.
     pub authors: Vec<String>,
@@ -130,7 +130,7 @@ impl Folder {
     /// Stores the signed statements. Returns a description of what the subject still lacks.
     ///
     /// # Errors
-    /// A statement would not count, the environment has changed meanwhile, or it cannot be stored.
+    /// Fails if a statement is not acceptable, the environment has changed meanwhile, or the write fails.
     pub async fn submit(
         &self,
         ballot: &Ballot<'_>,

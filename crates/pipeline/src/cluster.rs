@@ -24,7 +24,7 @@ use crate::{DeliveryContext, executables};
 const TIMEOUT: Duration = Duration::from_secs(600);
 /// How long the certificate and the DNS record may take. Google's load balancer can need 25 minutes for a certificate.
 const PUBLISHED: Duration = Duration::from_mins(45);
-/// How long either may need an operator. A new Secret or IAM role takes effect within this time.
+/// The timeout while either needs operator action. A new Secret or IAM role takes effect within this time.
 const REFUSED: Duration = Duration::from_mins(3);
 const RESTART: &str = "the change affects more than the servers, so the cluster is restarted; requests fail during the restart";
 
@@ -35,10 +35,10 @@ pub(crate) struct Cluster<'a> {
     pub(crate) location: Location,
     pub(crate) admin: Box<dyn ClusterAdmin>,
     pub(crate) request: ApplyRequest,
-    /// Reports under the environment's name.
+    /// The progress reporter, which prefixes messages with the environment's name.
     pub(crate) progress: Progress,
     pub(crate) release: Release,
-    /// The files that its servers run.
+    /// The digests of the binaries and libraries that the servers run, by path.
     files: BTreeMap<String, Digest>,
 }
 

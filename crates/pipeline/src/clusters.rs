@@ -17,7 +17,7 @@ use vaultyard_vault::verification::{Means, Outcome, Resolver, run};
 /// Access to the clusters of a pipeline.
 #[async_trait(?Send)]
 pub trait Clusters {
-    /// Returns the administration of the cluster at this location.
+    /// Returns the admin interface for the cluster at this location.
     fn open(&self, location: &Location) -> Box<dyn ClusterAdmin>;
 
     /// Runs checks as a client.

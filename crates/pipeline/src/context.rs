@@ -15,15 +15,15 @@ use crate::{Clusters, Folder};
 pub struct DeliveryContext<'a> {
     /// The pipeline's state directory.
     pub folder: &'a Folder,
-    /// The environments.
+    /// The pipeline definition.
     pub pipeline: &'a Pipeline,
     /// Access to their clusters.
     pub clusters: &'a dyn Clusters,
     /// The kubeconfig, and the context for environments that declare none.
     pub kubernetes: &'a KubernetesLocation,
-    /// How to reach registries and advisories. The images are those of the release.
+    /// The registry and advisory options. The image references come from the release instead.
     pub images: &'a ImageOptions,
-    /// The release.
+    /// The release being delivered, and its digest.
     pub release: (Digest, Release),
     /// The progress reporter.
     pub progress: &'a Progress,

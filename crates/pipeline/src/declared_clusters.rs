@@ -15,7 +15,7 @@ use crate::files::{merged, wrong};
 
 /// The clusters of a permanent environment.
 pub struct DeclaredClusters {
-    /// Its own cluster.
+    /// The environment's own cluster.
     pub cluster: Cluster,
     /// The copies that rehearse it, by the name of their environment.
     pub rehearsals: BTreeMap<ClusterName, Cluster>,

@@ -14,7 +14,7 @@ impl Folder {
     /// Returns the environment with this name. It may have been removed from the pipeline.
     ///
     /// # Errors
-    /// There is none.
+    /// Fails if no current or removed environment has this name.
     pub fn environment_named(
         &self,
         pipeline: &Pipeline,
@@ -31,7 +31,7 @@ impl Folder {
         })
     }
 
-    /// Returns the environments that run on Kubernetes. `by_default` is whether `--target` says so.
+    /// Returns the environments that run on Kubernetes. `by_default` is whether `--target` selects Kubernetes.
     ///
     /// # Errors
     /// A log is unreadable.
@@ -75,7 +75,7 @@ impl Folder {
         Ok(pending)
     }
 
-    /// Refuses a pipeline that drops an environment without saying so, or reuses the previous name of one.
+    /// Refuses a pipeline that omits an environment without listing it in `removed`, or reuses a previous name.
     pub(crate) fn refuse_abandoned(&self, pipeline: &Pipeline) -> Result<(), Failure> {
         for name in self.deployed()? {
             let former = self.lineage(&name).into_iter().skip(1);

@@ -25,9 +25,9 @@ pub enum PipelineError {
          for one of them"
     )]
     SameNamespace {
-        /// One of them.
+        /// The first environment.
         one: String,
-        /// The other.
+        /// The second environment.
         other: String,
         /// The shared namespace.
         namespace: String,
@@ -37,16 +37,16 @@ pub enum PipelineError {
         "{one} and {other} would share {what}; set {field} to another value in the overlay of one of them"
     )]
     Shared {
-        /// One of them.
+        /// The first environment.
         one: ClusterName,
-        /// The other.
+        /// The second environment.
         other: ClusterName,
-        /// What they would share.
+        /// The shared store or host name.
         what: String,
         /// The field that specifies it.
         field: &'static str,
     },
-    /// After this release, no other could be approved.
+    /// The release's approval policy could never be satisfied by a later release.
     #[error(
         "cannot accept the approval policy of {0}: {1}; add approvers, or lower approvals.required"
     )]
@@ -54,12 +54,12 @@ pub enum PipelineError {
     /// A release for Kubernetes lacks an image.
     #[error("a release for Kubernetes must specify both images by digest")]
     NoImages,
-    /// A check would never run.
+    /// A check refers to an unknown environment, so it would never run.
     #[error(
         "the check {check:?} refers to the environment {environment}, which the pipeline does not have"
     )]
     CheckOfNobody {
-        /// Its name.
+        /// The name of the check.
         check: String,
         /// The unknown environment.
         environment: ClusterName,
@@ -85,7 +85,7 @@ pub enum PipelineError {
     #[error("the pipeline has no environment {0}; it has {1}")]
     UnknownEnvironment(String, String),
     /// The files are older than the newest release. Holds its name and origin.
-    #[error("cannot deliver these files: they do not follow the newest release, {0}{1}")]
+    #[error("cannot deliver these files: they are not based on the newest release, {0}{1}")]
     Outdated(String, String),
     /// The first release was replaced by the second.
     #[error("{0} is superseded by {1}")]
@@ -93,16 +93,16 @@ pub enum PipelineError {
     /// The cluster at an environment's location is not the one in its log.
     #[error("{environment} {expected}, but {here}")]
     OtherCluster {
-        /// The environment.
+        /// The affected environment.
         environment: ClusterName,
-        /// What the log says.
+        /// A description of the cluster in the log.
         expected: String,
-        /// What was found.
+        /// A description of the cluster that was found.
         here: String,
         /// The value for `replacesCluster`, if a delivery could use it.
         id: Option<String>,
     },
-    /// Two locations lead to one cluster.
+    /// Two environments resolve to the same cluster.
     #[error("{0} and {1} are the same cluster; give {1} another location, or use renamedFrom")]
     SameCluster(ClusterName, ClusterName),
     /// An environment with a cluster is missing from the pipeline.
@@ -119,13 +119,13 @@ pub enum PipelineError {
         "cannot run the release's checks: {0} is missing or differs from the file in the release; check out its commit"
     )]
     ScriptChanged(String),
-    /// A rollback must not undo another one without the gates.
+    /// The rollback target was itself rolled back, so it must pass the gates again.
     #[error("cannot roll back to {0}: it was rolled back in {1}")]
     WasRolledBack(String, ClusterName),
     /// The pipeline's name has changed, and with it the default state directory.
     #[error("cannot start a new pipeline: this file was delivered under another metadata.name, in {}; restore the name, or create {} if this is another pipeline", .0.display(), .1.display())]
     PipelineRenamed(PathBuf, PathBuf),
-    /// What the user confirmed is out of date.
+    /// The environment changed after the user confirmed the plan.
     #[error("{0} has changed since the plan was shown; run the command again")]
     ChangedMeanwhile(ClusterName),
     /// `promote --exception` was used for a protected environment.
@@ -134,20 +134,20 @@ pub enum PipelineError {
     /// The environment has no approval policy.
     #[error("{0} does not require approvals")]
     NotProtected(ClusterName),
-    /// Approvals are for one environment.
+    /// Several environments require approvals, and none was selected.
     #[error("more than one environment requires approvals: {0}")]
     WhichEnvironment(String),
     /// The new approval is invalid, and is not stored.
-    #[error("the signature of {} does not count: {}", .0.who, .0.why)]
+    #[error("cannot accept the signature from {}: {}", .0.who, .0.why)]
     DoesNotCount(Refused),
     /// The log of an environment cannot be trusted.
     #[error("the log of {environment}, {}, is corrupt: {why}", file.display())]
     Log {
-        /// The environment.
+        /// The environment that the log belongs to.
         environment: ClusterName,
-        /// The file.
+        /// The path of the log file.
         file: PathBuf,
-        /// What is wrong with it.
+        /// The validation error.
         why: LogError,
     },
     /// No earlier release was verified in the environment.
@@ -156,9 +156,9 @@ pub enum PipelineError {
     /// A file has invalid content.
     #[error("{}: {why}", file.display())]
     Unreadable {
-        /// The file.
+        /// The path of the file.
         file: PathBuf,
-        /// What is wrong with it.
+        /// The reason why the content is invalid.
         why: String,
     },
     /// A step in an environment failed with this message.
@@ -169,23 +169,23 @@ pub enum PipelineError {
         "cannot rehearse {0}: its data is in a bucket; remove the rehearsal, and give the reason in withoutRehearsal"
     )]
     NoCopy(ClusterName),
-    /// A rollback must not bypass approvals.
+    /// The rollback target was never verified here, so rolling back to it would bypass approvals.
     #[error("cannot roll back to {release}: it has never passed its checks in {environment}")]
     NeverVerified {
-        /// The environment.
+        /// The environment to roll back.
         environment: ClusterName,
-        /// The release.
+        /// The rollback target.
         release: String,
     },
-    /// It has no cluster yet.
+    /// No release has been deployed to the environment yet.
     #[error("{0} has no release yet")]
     NothingRuns(ClusterName),
     /// The rollback would lose data, or be refused.
     #[error("cannot roll back {environment}: {why}")]
     NoRollback {
-        /// The environment.
+        /// The environment to roll back.
         environment: ClusterName,
-        /// The reason.
+        /// The reason why the rollback is not possible.
         why: String,
         /// Whether a rollback with a restore is possible.
         restores: bool,
@@ -193,24 +193,27 @@ pub enum PipelineError {
     /// A restore in a protected environment needs an approved maintenance.
     #[error("cannot restore a snapshot in {0}: it is protected, and no maintenance is approved")]
     NeedsMaintenance(ClusterName),
-    /// Too few approvals.
+    /// The maintenance does not have enough approvals.
     #[error("maintenance of {0} is waiting for approvals: {1}")]
     NoMaintenance(ClusterName, String),
     /// A log has no trusted signature.
     #[error("the log of {0} cannot be trusted: {1}")]
     Untrusted(ClusterName, Untrusted),
     /// No signing key is configured.
-    #[error("the pipeline has no spec.signing")]
+    #[error("cannot sign the log: spec.signing is not set in the pipeline")]
     NoSigning,
     /// Another machine wrote to the log concurrently.
     #[error("another machine has written to the log of {0}; run the command again")]
     Overtaken(ClusterName),
     /// The local log and the one in the bucket differ, so one was rewritten.
-    #[error("the log of {environment} in {bucket} differs from {}; compare them, and move the wrong one away", file.display())]
+    #[error(
+        "the log of {environment} in {bucket} has diverged from {}; compare them, then rename the incorrect copy",
+        file.display()
+    )]
     Diverged {
-        /// The environment.
+        /// The environment that the log belongs to.
         environment: ClusterName,
-        /// The bucket.
+        /// The bucket with the remote copy.
         bucket: String,
         /// The local file.
         file: PathBuf,

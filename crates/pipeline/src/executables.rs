@@ -73,7 +73,7 @@ pub(crate) fn verify(files: &Digests) -> Result<(), Failure> {
     changed.map_or(Ok(()), |file| Err(failed(PipelineError::FileChanged(PathBuf::from(file)))))
 }
 
-/// Returns whether a file has another content in the second release.
+/// Returns whether any file's content differs in the second release.
 pub(crate) fn are_replaced(before: &Digests, after: &Digests) -> bool {
     after.iter().any(|(file, digest)| before.get(file).is_some_and(|old| old != digest))
 }

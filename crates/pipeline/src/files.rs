@@ -22,7 +22,7 @@ use crate::{PipelineError, executables, isolation};
 
 /// A pipeline and the release built from its current files.
 pub struct PipelineFiles {
-    /// The pipeline.
+    /// The parsed pipeline definition.
     pub pipeline: Pipeline,
     /// The release, still without verdicts.
     pub release: Release,
@@ -39,7 +39,7 @@ pub struct PipelineFiles {
 /// Reads the pipeline in this file.
 ///
 /// # Errors
-/// It is unreadable or invalid.
+/// Fails if the file is unreadable or invalid.
 pub fn pipeline(file: &Path) -> Result<Pipeline, Failure> {
     vaultyard_manifest::pipeline(&file.display().to_string(), read(file)?).map_err(wrong)
 }

@@ -49,11 +49,11 @@ pub struct Folder {
     pub checkout_settings: BTreeMap<Digest, String>,
     /// The file with the key that signs the logs, and the trusted signers.
     pub(crate) signing: Option<(PathBuf, Approvers)>,
-    /// Where releases, approvals and logs are written first.
+    /// The bucket that releases, approvals and logs are written to before the directory, if any.
     pub(crate) bucket: Option<Arc<dyn SnapshotStore>>,
     /// The previous name of each renamed environment.
     pub(crate) renames: BTreeMap<ClusterName, ClusterName>,
-    /// Set in a dry run, which writes here instead.
+    /// The in-memory store that replaces all writes during a dry run.
     pub(crate) preview: RefCell<Option<Preview>>,
 }
 

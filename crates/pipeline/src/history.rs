@@ -14,7 +14,7 @@ use vaultyard_runtime::failure::{Failure, cannot};
 
 use crate::Folder;
 
-/// What a dry run would have stored.
+/// The data that a dry run would have stored.
 #[derive(Default)]
 pub(crate) struct Preview {
     pub(crate) entries: Vec<Entry>,
@@ -40,7 +40,7 @@ impl Folder {
     /// Returns the state that follows from an environment's history.
     ///
     /// # Errors
-    /// As [`Self::history`].
+    /// Fails if [`Self::history`] fails.
     pub fn state(&self, environment: &ClusterName) -> Result<EnvironmentState, Failure> {
         Ok(EnvironmentState::after(&self.history(environment)?))
     }

@@ -157,7 +157,7 @@ fn other_cluster(
     failed(PipelineError::OtherCluster { environment: environment.clone(), expected, here, id })
 }
 
-/// Logs the cluster of an environment, or its place until a release is accepted, unless the log has it.
+/// Records the environment's cluster in the log (only its location until a release is accepted), if not yet recorded.
 pub(crate) async fn record(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
@@ -179,7 +179,7 @@ pub(crate) async fn record(
 
 /// An environment, for a command that works on one cluster.
 pub struct Selected {
-    /// Where it runs.
+    /// The location of the environment's cluster.
     pub location: Location,
     /// Its merged document in the release.
     pub document: String,
@@ -191,7 +191,7 @@ pub struct Selected {
 /// somewhere else. A missing cluster in its own place can be recovered with such commands.
 ///
 /// # Errors
-/// That, or the release does not have the environment.
+/// Fails if that verification fails, or the release does not contain the environment.
 pub async fn select(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,

@@ -59,7 +59,7 @@ fn resources(cluster: &Cluster, written: &Value, is_local: bool) -> Vec<(&'stati
     all.into_iter().filter_map(|(field, what)| Some((field, what?))).collect()
 }
 
-/// Names a directory the same way for every spelling of its path, also before it exists.
+/// Normalises a directory path, even if it does not exist yet, so that equivalent paths compare equal.
 fn directory(path: &Path) -> String {
     let resolved = path.ancestors().find_map(|above| {
         let rest = path.strip_prefix(above).ok()?.components();

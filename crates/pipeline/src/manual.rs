@@ -12,9 +12,9 @@ use crate::{DeliveryContext, PipelineError, executables, identity, notify};
 
 /// The person who promotes or rolls back a release.
 pub struct Operator {
-    /// Their name, which is not verified.
+    /// The operator's name, which is not authenticated.
     pub name: String,
-    /// Their reason.
+    /// The reason to record in the log.
     pub reason: String,
 }
 

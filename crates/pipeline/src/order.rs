@@ -15,13 +15,13 @@ use crate::{DeliveryContext, Folder, PipelineError, verdicts};
 
 /// The directory that the files of a release were read from.
 pub trait Checkout {
-    /// Describes it. The authors are those that its history does not show: a named one, or that of uncommitted changes.
+    /// Describes the checkout. Its authors are only those outside the history: explicit, or of uncommitted changes.
     fn source(&self) -> Source;
 
-    /// Returns how it relates to the commit of an earlier release.
+    /// Returns how the checkout relates to the commit of an earlier release.
     fn ancestry(&self, commit: &Commit) -> Ancestry;
 
-    /// Returns who changed the files since then, and whether the history is complete.
+    /// Returns the authors of the changes after `since`, and whether the history is complete.
     fn authors(&self, since: Option<&Since>) -> (BTreeSet<String>, bool);
 
     /// Returns the author of the last commit that changed the files.
@@ -77,7 +77,7 @@ impl Folder {
     /// Refuses a release after which another one was proposed.
     ///
     /// # Errors
-    /// It is superseded.
+    /// Fails if a newer release has been proposed.
     pub fn refuse_superseded(&self, (digest, release): &(Digest, Release)) -> Result<(), Failure> {
         let name = |digest: &Digest| format!("{}-{}", release.pipeline, digest.short());
         match self.last_proposal()?.filter(|(newest, _)| newest != digest) {

@@ -35,7 +35,7 @@ pub struct Plan {
     pub rollback: Option<String>,
     /// The output of `vaultyard plan`: objects, servers and restarts.
     pub steps: Option<String>,
-    /// The same as data, like `vaultyard plan --output json`.
+    /// The same plan as structured data, like `vaultyard plan --output json`.
     pub cluster_plan: Option<api::Plan>,
     /// The vulnerabilities that it fixes and introduces; `None` if the software does not change.
     pub vulnerabilities: Option<Vulnerabilities>,

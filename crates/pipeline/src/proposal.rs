@@ -80,7 +80,7 @@ fn source(
     Ok(source)
 }
 
-/// Returns the event for a checkout that shows the history of the newest release better than the log does.
+/// Returns the event that updates the newest release's source, if this checkout has a more complete history.
 fn update(
     context: &DeliveryContext<'_>,
     checkout: &dyn Checkout,

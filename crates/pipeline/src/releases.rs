@@ -12,7 +12,7 @@ use vaultyard_settings::Settings;
 use crate::folder::RELEASES;
 use crate::{Folder, PipelineError};
 
-/// Distinguishes the files with settings from the releases next to them.
+/// The file name prefix that distinguishes settings from releases in the same directory.
 const SETTINGS_PREFIX: &str = "settings-";
 
 fn settings_name(digest: &Digest) -> String {
@@ -44,7 +44,7 @@ impl Folder {
     /// Returns the release that an environment is running or deploying.
     ///
     /// # Errors
-    /// It has none.
+    /// Fails if the environment has no release.
     pub fn running(&self, environment: &ClusterName) -> Result<(Digest, Release), Failure> {
         let env_state = self.state(environment)?;
         let digest = env_state.interrupted.map(|it| it.release).or(env_state.running);

@@ -81,7 +81,7 @@ pub async fn plan_restore(
     Ok(Some((restore, text)))
 }
 
-/// Returns the release that a rollback to `to` leaves: the last other one whose rollout began.
+/// Returns the release that a rollback to `to` replaces: the last other one whose rollout began.
 fn left(context: &DeliveryContext<'_>, history: &[Entry], to: &Digest) -> Result<Release, Failure> {
     let begun = history.iter().rev().filter(|entry| entry.event == Event::Began);
     let other = begun.filter_map(|entry| entry.release.as_ref()).find(|release| *release != to);

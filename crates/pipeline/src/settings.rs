@@ -8,9 +8,9 @@ use vaultyard_settings::{Options, Plan, Secrets, Settings};
 use crate::cluster::Cluster;
 use crate::documents::original;
 
-/// How many drifted items are named in the log.
+/// The maximum number of drifted items to list in the log.
 const MAX_NAMED: usize = 10;
-/// The options for returning to settings that were applied before. Their `remove` may name what holds new data now.
+/// The options for reapplying earlier settings, whose `remove` list may name items that now hold new data.
 pub(crate) const RETURN: Options = Options { rehearsal: false, rollback: true };
 /// The options for a rehearsal copy.
 pub(crate) const REHEARSAL: Options = Options { rehearsal: true, rollback: false };

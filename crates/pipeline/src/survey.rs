@@ -1,4 +1,4 @@
-//! Reports what runs where and what waits, without changing anything.
+//! Reports each environment's running release and pending step, without changing anything.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub(crate) type Healths = BTreeMap<ClusterName, Health>;
 pub struct Ending {
     /// The name of the release.
     pub release: String,
-    /// The environments.
+    /// The state of each environment.
     pub environments: Vec<EnvironmentReport>,
     /// Whether all permanent environments run the release and are healthy.
     pub arrived: bool,
@@ -42,7 +42,7 @@ pub struct EnvironmentReport {
     pub plan: Plan,
     /// The name of the release that it runs.
     pub running: Option<String>,
-    /// Where it runs, or will run.
+    /// The current or future location of the environment's cluster.
     pub place: Option<Place>,
     /// Why it is not healthy.
     pub problem: Option<String>,
@@ -87,7 +87,7 @@ pub async fn preview(
     .await
 }
 
-/// Builds a report from these sightings. Approvers may be unable to reach a cluster, so its log then says what waits.
+/// Builds a report from these observations. If a cluster is unreachable, its pending step is derived from its log.
 async fn observed(
     context: &DeliveryContext<'_>,
     sightings: &Sightings,
@@ -135,7 +135,7 @@ async fn find_all(context: &DeliveryContext<'_>) -> Sightings {
     sightings
 }
 
-/// Returns the next step for each environment, and what it follows from.
+/// Returns the next step for each environment, and the state that it was derived from.
 pub(crate) fn stages(
     context: &DeliveryContext<'_>,
     healths: &Healths,

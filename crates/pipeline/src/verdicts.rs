@@ -37,7 +37,7 @@ pub(crate) fn stored(context: &DeliveryContext<'_>) -> Result<Vec<(Digest, Relea
     Ok(same)
 }
 
-/// Compares a release that was never proposed. Earlier versions included the author, and no digests of files.
+/// Compares a never-proposed release with the files. Earlier versions stored the author, and no file digests.
 fn is_built_from(mut release: Release, written: &Release) -> bool {
     release.author = None;
     for (name, content) in &mut release.environments {

@@ -23,9 +23,9 @@ use crate::documents::{declared, original};
 /// The difference in vulnerabilities between two releases. Each entry has an ID and a severity.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 pub struct Vulnerabilities {
-    /// Those that only the running release has.
+    /// The vulnerabilities that only the running release has.
     pub fixed: Vec<String>,
-    /// Those that only the new release has.
+    /// The vulnerabilities that only the new release has.
     pub brought: Vec<String>,
     /// Why the lists may be incomplete.
     pub unknown: Option<String>,

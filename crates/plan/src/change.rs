@@ -109,7 +109,7 @@ fn other_encryption(before: &Keys, after: &Keys) -> Option<Why> {
     recreated.then_some(Why::Fixed)
 }
 
-/// Returns a fault if servers running `from` cannot move to the version in `new`.
+/// Returns a violation if servers running `from` cannot move to the version in `new`.
 pub fn upgrade_path(old: &Cluster, new: &Cluster, from: &Version) -> Option<Violation> {
     let (software, to) = (new.servers.software, &new.servers.version);
     if old.servers.software != software {
@@ -145,13 +145,13 @@ pub fn is_otherwise(one: &Cluster, other: &Cluster) -> bool {
     as_other != *other
 }
 
-/// Returns a fault if stopped servers would restart with another version: no snapshot can be taken first.
+/// Returns a violation if stopped servers would restart with another version: no snapshot can be taken first.
 pub fn at_rest(old: &Cluster, new: &Cluster) -> Option<Violation> {
     let version = |cluster: &Cluster| cluster.servers.version.to_string();
     Violation::between("spec.servers.version", version(old), version(new), Why::AtRest)
 }
 
-/// Returns a fault if the first address of a local cluster changed: raft stores its peers' addresses.
+/// Returns a violation if the first address of a local cluster changed: raft stores its peers' addresses.
 pub fn moved(old_first: Option<Ipv4Addr>, new_first: Ipv4Addr) -> Option<Violation> {
     let old_first = old_first.unwrap_or(new_first);
     Violation::between(
@@ -162,7 +162,7 @@ pub fn moved(old_first: Option<Ipv4Addr>, new_first: Ipv4Addr) -> Option<Violati
     )
 }
 
-/// Returns a fault if the volumes would shrink, which Kubernetes rejects (Persistent Volumes, "Expanding Persistent
+/// Returns a violation if the volumes would shrink, which Kubernetes rejects (Persistent Volumes, "Expanding Persistent
 /// Volumes Claims").
 pub fn shrunk(old: &Cluster, new: &Cluster) -> Option<Violation> {
     let size = |cluster: &Cluster| Binary(cluster.servers.volume_bytes).to_string();
@@ -176,7 +176,7 @@ pub fn grown(old: &Cluster, new: &Cluster) -> bool {
     new.servers.volume_bytes > old.servers.volume_bytes
 }
 
-/// Returns a fault if the storage class changed: existing volumes cannot move. Naming the default class explicitly
+/// Returns a violation if the storage class changed: existing volumes cannot move. Naming the default class explicitly
 /// also counts, because it changes the claims.
 pub fn reclassed(old: &Cluster, new: &Cluster) -> Option<Violation> {
     let class = |cluster: &Cluster| match &cluster.servers.storage_class {

@@ -28,7 +28,7 @@ pub enum HealthIssue {
     },
     /// It appears to be running but does not respond. Holds the error.
     Silent(String),
-    /// It does not answer, and its previous process failed a moment ago.
+    /// It does not respond, and its previous process failed recently.
     Restarting(Exit),
     /// It has no cluster data yet.
     Uninitialised,
@@ -127,7 +127,7 @@ impl fmt::Display for HealthIssue {
                 "it has not caught up: it has applied {applied}, the leader has committed {committed}"
             ),
             Self::Unreached => {
-                f.write_str("it has applied nothing new yet: the leader may not reach it")
+                f.write_str("it has applied no new entries: the leader may not reach it")
             }
             Self::Ungated => {
                 f.write_str("it may be behind: the leader has not reported its commit index")
@@ -232,7 +232,7 @@ fn for_process(of_it: &ServerSeen, now: Timestamp) -> Option<HealthIssue> {
     }
 }
 
-/// Kubelet waits up to five minutes before it restarts a container.
+/// How long an exit counts as recent. The kubelet waits up to five minutes before it restarts a container.
 const RECENT: SignedDuration = SignedDuration::from_mins(6);
 
 /// Returns the last exit if it has an error message, which is more useful than a refused connection.
@@ -243,14 +243,14 @@ fn recent_failure(of_it: &ServerSeen, now: Timestamp) -> Option<&Exit> {
     (failed && now.duration_since(*at) < RECENT).then_some(exit)
 }
 
-/// The time until a moment; zero when it has passed.
+/// Returns the time until `moment`, or zero if it has passed.
 fn until(moment: Timestamp, now: Timestamp) -> Duration {
     let left: SignedDuration = moment.duration_since(now);
     Duration::try_from(left).unwrap_or(Duration::ZERO)
 }
 
-/// The raft index gate: 429 does not mean "caught up". A server that was just unsealed follows
-/// only when it knows the leader and has applied what the leader has committed.
+/// Checks that a standby has caught up, which status 429 does not imply. A server that was just unsealed follows only
+/// when it knows the leader and has applied what the leader has committed.
 pub(crate) fn behind(of_it: &ServerSeen, seen: &Observed) -> Option<HealthIssue> {
     let raft = match &of_it.raft {
         Some(raft) if !raft.leader_address.is_empty() => raft,

@@ -74,8 +74,7 @@ impl History {
         self
     }
 
-    /// Returns the history after this phase was found. `overdue` is whether the wait for `Ready` is
-    /// over.
+    /// Returns the history updated with this phase. `overdue` is whether the wait for `Ready` has timed out.
     #[must_use]
     pub fn after_phase(mut self, phase: Phase, overdue: bool) -> Self {
         self.in_service |= overdue || phase == Phase::Ready;

@@ -9,7 +9,7 @@ pub const TRIAL: &str = "vaultyard-plugin-trial";
 /// The plugin state that the leader reports.
 #[derive(Debug, Clone, Default)]
 pub struct Seen {
-    /// Its catalog.
+    /// The entries in the plugin catalog.
     pub registered: Vec<Registered>,
     /// The mounts of all namespaces.
     pub mounts: Vec<Mount>,
@@ -29,7 +29,7 @@ pub enum Step<'a> {
 /// The rollout of one plugin.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Delivery<'a> {
-    /// The plugin.
+    /// The declared plugin to roll out.
     pub plugin: &'a Plugin,
     /// Whether it must be tested and registered first.
     pub register: bool,

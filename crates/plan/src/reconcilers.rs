@@ -44,7 +44,7 @@ pub enum ReportScope {
 /// The status condition of a reconciler.
 #[derive(Debug)]
 pub struct Shown {
-    /// Its type.
+    /// The condition type.
     pub kind: &'static str,
     /// The reason and message when healthy.
     pub holds: (&'static str, &'static str),

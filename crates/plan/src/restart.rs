@@ -11,7 +11,7 @@ pub const STABLE_AFTER: Duration = Duration::from_secs(60);
 
 const FIRST: Duration = Duration::from_millis(500);
 const LONGEST: Duration = Duration::from_secs(30);
-/// Restarting does not free a full disk: each start writes and panics again.
+/// The restart delay after a full disk. Until space is freed, each start writes and panics again.
 const NO_SPACE: Duration = Duration::from_secs(60);
 
 /// Returns the delay before restarting a server after `times` consecutive exits (counted from 1, see

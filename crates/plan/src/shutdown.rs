@@ -9,7 +9,7 @@ use crate::health_issue;
 /// One server to stop.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Stop {
-    /// The server.
+    /// The server to stop.
     pub server: ServerName,
     /// The signal to send.
     pub signal: Signal,
@@ -67,7 +67,8 @@ pub fn hand_over<'a>(seen: &'a Observed, server: &ServerName, wanted: &Version) 
     successor.map_or(HandOver::NotYet("no other server is ready to take over"), HandOver::To)
 }
 
-/// An unsealed server gets SIGTERM. Any other has nothing to hand over, and may hang on SIGTERM while joining.
+/// Returns SIGKILL for an uninitialised, sealed or removed server, which has nothing to hand over and may hang on
+/// SIGTERM while joining. Any other server gets SIGTERM.
 fn signal(seen: &ServerSeen) -> Signal {
     match seen.state() {
         Some(State::Uninitialised | State::Sealed | State::Removed) => Signal::Kill,

@@ -184,7 +184,7 @@ impl Display for NoRollback {
 /// Returns the version to declare instead of `declared` to undo this change.
 ///
 /// # Errors
-/// [`NoRollback`].
+/// [`NoRollback`] if declaring the previous version cannot undo the change.
 pub fn rollback_path(
     software: Software,
     change: &VersionChange,

@@ -20,32 +20,32 @@ use crate::history::History;
 pub const WEDGED_AFTER: Duration = Duration::from_secs(8);
 /// How long an idle server may leave `sys/health` unanswered. Initialising can take 9 s.
 pub const SILENT_AFTER: Duration = Duration::from_secs(15);
-/// How long an election may take, for each unit of the cluster's patience. With the strictest raft
-/// timing it is over after 5 s.
+/// The election timeout, per unit of the cluster's failover multiplier. With the strictest raft timing, an election
+/// takes at most 5 s.
 pub const LEADERLESS_AFTER: Duration = Duration::from_secs(12);
 /// How long a leader may fail every request.
 pub const FAILING_AFTER: Duration = Duration::from_secs(5);
 /// How long a long operation may show no progress: it also waits for `fsync` and for other servers.
 const STALLED_AFTER: Duration = Duration::from_secs(60);
-/// Restarts do not fix everything, so the wait before each one doubles, up to this.
+/// The maximum delay between restarts of a leaderless cluster. The delay doubles after each one.
 const LEADERLESS_AT_MOST: Duration = Duration::from_secs(300);
-/// How many reads in a row must show a symptom.
+/// The number of consecutive reads that must show a symptom.
 const READS: u32 = 3;
 
 /// A process to stop. Its supervisor restarts it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remedy {
-    /// The server.
+    /// The server to restart.
     pub server: ServerName,
     /// The process that was observed. A successor is not affected.
     pub pid: u32,
     /// SIGKILL for a process that hangs, because it would hang on SIGTERM too.
     pub signal: Signal,
-    /// The reason.
+    /// The symptom that requires the restart.
     pub why: Ailment,
 }
 
-/// What is wrong with a server.
+/// A symptom that requires a server restart.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Ailment {
     /// The leader does not answer an authenticated read.
@@ -75,7 +75,7 @@ impl fmt::Display for Ailment {
     }
 }
 
-/// Returns the one process to stop now, if any. `patience` is
+/// Returns the one process to stop now, if any. `time_limit` is
 /// [`Servers::time_limit`](vaultyard_model::cluster::Servers::time_limit).
 pub fn remedy(seen: &Observed, history: &History, time_limit: u8) -> Option<Remedy> {
     wedged(seen, history)
@@ -115,8 +115,8 @@ fn wedged(seen: &Observed, history: &History) -> Option<Remedy> {
     })
 }
 
-/// A request to step down would fail like any other, but a leader also hands over on SIGTERM. Each
-/// server does so once: if all of them fail, restarts do not help.
+/// Returns the restart for a leader that fails every request. A step-down request would fail too, but SIGTERM also
+/// hands over leadership. Each server is restarted only once, because restarts do not help if all fail.
 fn failing(seen: &Observed, history: &History) -> Option<Remedy> {
     let Probe::Failing { leader, lasted, times, error } = &seen.probe else { return None };
     let can_lead =
@@ -129,13 +129,13 @@ fn failing(seen: &Observed, history: &History) -> Option<Remedy> {
     Some(Remedy { server: leader.clone(), pid, signal: Signal::Terminate, why })
 }
 
-/// The probe may still refer to a leader that was just stopped.
+/// Returns the probed server's process ID if it is still the leader. The probe may predate a leader change.
 fn leader_pid(seen: &Observed, probed: &ServerName) -> Option<u32> {
     seen.servers.get(seen.leader().filter(|leader| *leader == probed)?)?.pid()
 }
 
-/// A starting server may wait for a KMS or a network disk without any sign of progress, so it gets
-/// more time after each kill.
+/// Returns the restart for an unresponsive server. A starting server may wait for a KMS or a network disk without
+/// visible progress, so the timeout grows after each kill.
 fn silent(seen: &Observed, history: &History) -> Option<Remedy> {
     history.processes.iter().find_map(|(server, process)| {
         let lasted = seen.uptime.saturating_sub(process.silent_since?);

@@ -1,4 +1,4 @@
-//! Accepts client connections and takes them from TCP to HTTP.
+//! Accepts client connections and performs the handshakes that precede HTTP.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -28,7 +28,7 @@ use crate::{client_certificate, proxy_protocol};
 const HANDSHAKE: Duration = Duration::from_secs(10);
 /// The maximum number of bytes read from a plaintext request.
 const LEFT_OVER: u64 = 1 << 20;
-/// How long to wait when the system has no file descriptor or memory for one more connection.
+/// The delay before accepting again after running out of file descriptors or memory.
 const NO_ROOM: Duration = Duration::from_millis(50);
 
 /// Open connections, counted by client address.

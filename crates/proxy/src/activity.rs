@@ -56,7 +56,7 @@ impl Activity {
         Serving(Arc::clone(self))
     }
 
-    /// Waits until the connection is no longer so new that its first request may be imminent.
+    /// Waits until a new connection has had time to send its first request.
     pub(crate) async fn has_settled(&self) {
         let asked = self.requests.load(Ordering::Relaxed) > 0
             || self.rests_since.load(Ordering::Relaxed) > 0;
@@ -85,7 +85,7 @@ impl Drop for Serving {
     }
 }
 
-/// A connection that ends with [`io::ErrorKind::TimedOut`] when its client is too slow.
+/// A connection that fails with [`io::ErrorKind::TimedOut`] when its client is too slow.
 pub(crate) struct Patient<T> {
     io: T,
     activity: Arc<Activity>,

@@ -18,7 +18,7 @@ use crate::gate::{LongAnswer, Permit};
 use crate::inbound::Inbound;
 use crate::upstream::{Upstream, Wire};
 
-/// How much of a rejected request body is still read, in bytes, and for how long.
+/// The byte and time limits for draining a rejected request body.
 ///
 /// A client that is disconnected while writing often never sees the response.
 const LINGER_BYTES: u64 = 64 << 20;
@@ -56,7 +56,7 @@ pub(crate) struct Long {
     pub(crate) wire: Option<Wire>,
     /// The server that owns the connection.
     pub(crate) upstream: Arc<Upstream>,
-    /// Held until the end.
+    /// The slot, held until the response is complete.
     pub(crate) _seat: Seat,
 }
 

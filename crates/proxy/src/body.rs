@@ -16,7 +16,7 @@ use crate::budget::{Budget, Counted};
 use crate::headers;
 use crate::inbound::{Inbound, STREAM_WINDOW};
 
-/// The largest body that is buffered and can therefore be replayed, in bytes.
+/// The maximum size of a buffered, and therefore replayable, body, in bytes.
 pub(crate) const WHOLE: u64 = 1 << 20;
 /// The largest body that the server accepts (`max_request_size`), except for snapshots, in bytes.
 pub(crate) const LARGEST: u64 = 32 << 20;
@@ -29,20 +29,20 @@ const PAUSE: Duration = Duration::from_secs(10);
 /// The reason a body is not forwarded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum BodyError {
-    /// More than [`LARGEST`].
+    /// The body exceeds [`LARGEST`].
     #[error("the body is larger than 32 MiB")]
     TooLarge,
     /// Reading the body timed out.
-    #[error("the body did not arrive in time")]
+    #[error("timed out reading the request body")]
     TooSlow,
     /// The client disconnected or violated the protocol.
-    #[error("the body ended early")]
+    #[error("the request body is incomplete")]
     Cut,
     /// The budget for buffered bodies is exhausted.
     #[error("too many requests with bodies are waiting")]
     NoRoom,
     /// A trailer was not announced in the headers, which have already been sent to the server.
-    #[error("the trailers of a body of more than 1 MiB must be named in the header Trailer")]
+    #[error("trailers on a body larger than 1 MiB must be declared in the Trailer header")]
     Trailers,
 }
 
@@ -236,14 +236,14 @@ impl Streamed {
 
 /// The body of a request to a server.
 pub(crate) enum RequestBody {
-    /// Buffered.
+    /// A fully buffered body.
     Whole(Option<Bytes>, Option<HeaderMap>),
-    /// Streamed.
+    /// A body streamed from the client.
     Streamed(Box<Streamed>),
 }
 
 impl RequestBody {
-    /// No body.
+    /// An empty body.
     pub(crate) const EMPTY: Self = Self::Whole(None, None);
 }
 

@@ -14,11 +14,11 @@ use crate::gate::Room;
 /// The proxy's configuration. Certificates and trust roots are passed to [`crate::Proxy::new`].
 #[derive(Debug, Clone)]
 pub struct Config {
-    /// The limits.
+    /// The limits on concurrent and held requests.
     pub limits: Limits,
     /// The number of proxies that share the leader's slots. With several proxies, it is the desired count plus one.
     pub proxies: NonZeroU16,
-    /// The servers.
+    /// The upstream servers.
     pub servers: Vec<Server>,
     /// Behaviour common to all servers.
     pub serving: Serving,
@@ -46,12 +46,12 @@ impl Default for Serving {
     }
 }
 
-/// One server, as the proxy reaches it.
+/// An upstream server.
 #[derive(Debug, Clone)]
 pub struct Server {
-    /// Its name.
+    /// The server's name.
     pub name: ServerName,
-    /// Its API address.
+    /// The server's API address.
     pub address: Address,
     /// The DNS name or address that its certificate must be valid for.
     pub tls_name: String,
@@ -65,7 +65,7 @@ const MOST_IN_FLIGHT: u64 = 60;
 const LONG_ANSWERS: u64 = 64;
 /// The minimum budget for request heads per proxy, in bytes.
 const HEADS: u64 = 64 << 20;
-/// The upper size of a typical head, in bytes. The budget always fits one for every request that may wait.
+/// The size allowed for a typical request head, in bytes. The budget fits one for every request that may wait.
 const HEAD: u64 = 4 << 10;
 
 impl Config {

@@ -11,7 +11,7 @@ use crate::upstream::Failure;
 /// The reason the proxy generates the response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum End {
-    /// The request got no slot.
+    /// The request was not admitted to the leader.
     Held(NotAdmitted),
     /// The budget for heads is exhausted.
     Full,

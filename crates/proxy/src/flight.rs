@@ -27,7 +27,7 @@ const SOON: Duration = Duration::from_millis(500);
 pub(crate) const SLOWER: Duration = Duration::from_secs(5);
 /// How long a write waits for a deposed leader, which may still report the result.
 const LAST_WORD: Duration = Duration::from_secs(2);
-/// The largest response that is buffered, in bytes.
+/// The maximum size of a buffered response, in bytes.
 const SHORT: u64 = 32 << 10;
 /// How long to wait for the rest of a response of unknown length before streaming it.
 const REST: Duration = Duration::from_millis(20);
@@ -50,7 +50,7 @@ pub(crate) struct Field {
 
 /// A server's response.
 pub(crate) enum Landed {
-    /// Buffered.
+    /// A fully buffered response.
     Whole(Parts, Whole),
     /// The head, and a body to stream.
     Long(Parts, Long),

@@ -38,9 +38,9 @@ pub(crate) struct Shared {
     pub(crate) servers: Serving,
     pub(crate) leadership: Leadership,
     pub(crate) field: Field,
-    /// Counts the heads of all requests.
+    /// The memory budget for request heads.
     pub(crate) heads: Arc<Budget>,
-    /// Counts buffered bodies.
+    /// The memory budget for buffered bodies.
     pub(crate) bodies: Arc<Budget>,
     pub(crate) metrics: Arc<Metrics>,
     /// The thumbprint of the ACME account whose challenges the proxy answers, if any.

@@ -27,7 +27,7 @@ pub(crate) struct Lane {
     pub(crate) login: bool,
 }
 
-/// Which slots a request needs.
+/// The slot pool that a request uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Pool {
     /// The body is buffered.
@@ -48,7 +48,7 @@ pub(crate) enum NotAdmitted {
 /// Counts of requests in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Counts {
-    /// Requests at the leader.
+    /// The number of requests in flight to the leader.
     pub in_flight: u64,
     /// Requests that wait for a leader, for the end of a drain, or for a slot.
     pub held: u64,
@@ -92,7 +92,7 @@ pub(crate) struct Room {
     pub(crate) whole: u64,
     /// Slots for streamed requests.
     pub(crate) streamed: u64,
-    /// Requests that wait.
+    /// The maximum number of queued requests.
     pub(crate) held: u64,
     /// Responses streamed without a request slot.
     pub(crate) long_answers: u64,
@@ -270,7 +270,7 @@ pub(crate) struct Permit {
 }
 
 impl Permit {
-    /// The server that the request goes to.
+    /// Returns the leader that the request is sent to.
     pub(crate) fn leader(&self) -> Leader {
         self.leader
     }

@@ -12,10 +12,10 @@ use http::Method;
 use percent_encoding::percent_decode;
 use vaultyard_model::cluster::Guarded;
 
-/// How many times a path is decoded. The server decodes once, and a load balancer in front may have decoded too.
+/// The maximum number of decoding passes. The server decodes a path once, and a load balancer may have done so too.
 const DECODINGS: usize = 4;
 
-/// An operation that is refused.
+/// A guarded operation that was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Refusal(Guarded);
 

@@ -47,7 +47,7 @@ impl Handle {
     /// leader.
     ///
     /// # Errors
-    /// [`BindError::TlsName`], in which case nothing changes.
+    /// Returns [`BindError::TlsName`] if a server's TLS name is invalid. The list is then unchanged.
     pub fn set_servers(&self, servers: &[Server]) -> Result<(), BindError> {
         self.shared.field.upstreams.set_servers(servers)?;
         let names = servers.iter().map(|server| server.name.clone()).collect();

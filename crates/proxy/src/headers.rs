@@ -25,9 +25,9 @@ pub(crate) fn size(target: &Uri, headers: &HeaderMap) -> usize {
 /// The client information that the proxy adds.
 #[derive(Clone, Copy)]
 pub(crate) struct Word<'a> {
-    /// Its address, the value of `X-Forwarded-For`.
+    /// The client's address, as the value of `X-Forwarded-For`.
     pub(crate) address: &'a HeaderValue,
-    /// Its own certificate, and the header for it.
+    /// The header name and value for the client's certificate.
     pub(crate) certificate: Option<(&'a HeaderName, &'a HeaderValue)>,
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn to_server(headers: &mut HeaderMap, word: Word<'_>, host: Option<He
     join_cookies(headers);
 }
 
-/// HTTP/2 clients may send each cookie on its own (RFC 9113, section 8.2.3).
+/// Joins the `Cookie` headers, which HTTP/2 clients may send separately (RFC 9113, section 8.2.3).
 fn join_cookies(headers: &mut HeaderMap) {
     let cookies: Vec<&[u8]> =
         headers.get_all(header::COOKIE).iter().map(HeaderValue::as_bytes).collect();

@@ -26,7 +26,7 @@ struct State {
 pub struct Waits {
     /// The number of requests held since startup.
     pub count: u64,
-    /// The longest hold in the requested period.
+    /// The longest time a request was held during the requested period.
     pub longest: Duration,
 }
 

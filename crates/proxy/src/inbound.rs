@@ -18,9 +18,9 @@ pub(crate) const STREAM_WINDOW: u32 = 256 << 10;
 
 /// An incoming body.
 pub(crate) enum Inbound {
-    /// Over HTTP/1.
+    /// An HTTP/1 body.
     One(Incoming),
-    /// Over HTTP/2.
+    /// An HTTP/2 body.
     Two(Stream),
 }
 

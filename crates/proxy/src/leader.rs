@@ -33,11 +33,11 @@ pub(crate) struct Leader {
 pub(crate) enum HealthAnswer {
     /// The leader (200).
     Active,
-    /// A standby, sealed or not initialised.
+    /// The server is a standby, sealed or not initialised.
     NotActive,
     /// A quota rejected the health check.
     Unclear,
-    /// No address, no connection, or a timeout.
+    /// The server is unreachable, or the health check timed out.
     Nothing,
 }
 
@@ -186,7 +186,7 @@ pub(crate) struct Leadership {
     metrics: Arc<Metrics>,
 }
 
-/// The tracker, and the names of the servers on it.
+/// The leader tracker and the names of its servers.
 struct TrackedServers {
     tracker: LeaderTracker,
     names: Vec<ServerName>,
@@ -230,7 +230,7 @@ impl Leadership {
         self.ask_now();
     }
 
-    /// See [`LeaderTracker::record_health`].
+    /// Calls [`LeaderTracker::record_health`] under the lock.
     pub(crate) fn record_health(&self, server: usize, answer: HealthAnswer, asked: Instant) {
         self.change(|tracker, now| tracker.record_health(server, answer, asked, now));
     }
@@ -241,25 +241,25 @@ impl Leadership {
         self.ask_now();
     }
 
-    /// See [`LeaderTracker::exclude`].
+    /// Calls [`LeaderTracker::exclude`] under the lock.
     pub(crate) fn exclude(&self, server: usize) {
         self.change(|tracker, now| tracker.exclude(server, now));
         self.ask_now();
     }
 
-    /// See [`LeaderTracker::include`].
+    /// Calls [`LeaderTracker::include`] under the lock.
     pub(crate) fn include(&self, server: usize) {
         self.change(|tracker, _| tracker.include(server));
         self.ask_now();
     }
 
-    /// See [`LeaderTracker::begin_change`].
+    /// Calls [`LeaderTracker::begin_change`] under the lock.
     pub(crate) fn begin_change(&self) {
         self.change(|tracker, _| tracker.begin_change());
         self.ask_now();
     }
 
-    /// See [`LeaderTracker::end_change`].
+    /// Calls [`LeaderTracker::end_change`] under the lock.
     pub(crate) fn end_change(&self) {
         self.change(|tracker, now| tracker.end_change(now));
         self.ask_now();

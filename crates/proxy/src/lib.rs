@@ -110,9 +110,9 @@ pub enum BindError {
     /// The address is in use, not local, or not permitted.
     #[error("the proxy cannot listen on {address}")]
     Listen {
-        /// The address.
+        /// The requested listen address.
         address: SocketAddr,
-        /// The system's reason.
+        /// The OS error.
         source: io::Error,
     },
     /// The socket is not a listener, or resources are exhausted.
@@ -121,9 +121,9 @@ pub enum BindError {
     /// A server's TLS name is invalid.
     #[error("cannot verify {server}: {tls_name:?} is neither a DNS name nor an IP address")]
     TlsName {
-        /// The server.
+        /// The server's name.
         server: ServerName,
-        /// Its name.
+        /// The invalid TLS name.
         tls_name: String,
     },
     /// TLS cannot be set up.
@@ -131,7 +131,7 @@ pub enum BindError {
     Tls(#[source] rustls::Error),
 }
 
-/// A proxy that listens and does not serve yet.
+/// A proxy that is bound but not running yet.
 pub struct Proxy {
     address: SocketAddr,
     acceptor: Acceptor,
@@ -141,7 +141,7 @@ pub struct Proxy {
 /// Binds the client socket. While a clone of it stays open, clients queue in it between one proxy and the next.
 ///
 /// # Errors
-/// [`BindError`]
+/// Fails if the address is in use, not local, or not permitted.
 pub fn listen(address: SocketAddr) -> Result<std::net::TcpListener, BindError> {
     let listening = || {
         let socket = match address {
@@ -161,7 +161,7 @@ impl Proxy {
     /// immediately. `servers` specifies which server certificates are trusted. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// [`BindError`].
+    /// Fails if the listener cannot be used, a server's TLS name is invalid, or TLS cannot be set up.
     pub fn new(
         listener: std::net::TcpListener,
         config: Config,
@@ -219,7 +219,7 @@ impl Proxy {
         self.address
     }
 
-    /// A handle, which stays valid while the proxy runs.
+    /// Returns a handle that stays valid while the proxy runs.
     pub fn handle(&self) -> Handle {
         Handle::new(Arc::clone(&self.shared))
     }

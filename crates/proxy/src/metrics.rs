@@ -9,22 +9,22 @@ use prometheus_client::registry::Registry;
 
 use crate::replay::{Kind, Reason};
 
-/// How a request ended.
+/// The outcome of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
     /// The server responded with a status below 500.
     Answered,
     /// The server responded with a status of 500 or above.
     ServerError,
-    /// The proxy refused it: a guarded operation or a malformed request.
+    /// The proxy rejected a guarded operation or a malformed request.
     Refused,
     /// The body was too large or did not arrive.
     Body,
-    /// Held too long, or too many held.
+    /// The hold timeout expired, or too many requests were held.
     Unavailable,
     /// The connection broke after the request was sent.
     Broken,
-    /// No answer in time.
+    /// The server did not respond in time.
     Silent,
 }
 

@@ -8,15 +8,15 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// The version 2 signature. Every version 1 header is longer than this.
 const SIGNATURE: [u8; 12] = *b"\r\n\r\n\0\r\nQUIT\n";
-/// The longest line of version 1, with its end, in bytes.
+/// The maximum length of a version 1 line, including CRLF, in bytes.
 const LONGEST_LINE: usize = 107;
-/// The longest header of version 2 that is read, in bytes.
+/// The maximum length of a version 2 header, in bytes.
 const LONGEST_BLOCK: usize = 4 << 10;
 
 /// Reads exactly the header. Returns `None` if it has no client address (a load balancer's health check).
 ///
 /// # Errors
-/// Connection errors, and [`io::ErrorKind::InvalidData`] for an invalid header.
+/// Returns I/O errors from the connection, or [`io::ErrorKind::InvalidData`] for an invalid header.
 pub(crate) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<IpAddr>> {
     let mut header = vec![0; SIGNATURE.len()];
     stream.read_exact(&mut header).await?;

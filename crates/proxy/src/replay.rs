@@ -64,19 +64,19 @@ pub(crate) fn all_or_nothing(path: &str, wrapped: bool) -> bool {
 /// The result of an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Try<'a> {
-    /// No connection or no TLS: nothing was sent.
+    /// The connection or TLS handshake failed, so nothing was sent.
     NotSent,
-    /// The connection ended after the request, or a part of it, was sent.
+    /// The connection closed after all or part of the request was sent.
     Broken,
     /// No response, and another server has become the leader.
     Deposed,
-    /// No answer in time.
+    /// The server did not respond in time.
     Silent,
     /// A buffered response. Streamed responses are never retried.
     Answered {
-        /// Its status.
+        /// The response status.
         status: StatusCode,
-        /// Its body.
+        /// The response body.
         body: &'a [u8],
         /// Whether its `Location` names another host. The redirect from `/` to `/ui/` is a 307
         /// too, and is meant for the client.
@@ -87,15 +87,15 @@ pub(crate) enum Try<'a> {
 /// The reason for a retry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Reason {
-    /// [`Try::NotSent`]
+    /// The request was never sent ([`Try::NotSent`]).
     NotSent,
     /// 503: the server is sealed.
     Sealed,
-    /// 500: the server is not the leader and knows of none.
+    /// 500: the server is not the leader and no leader is known.
     NotActive,
-    /// 307 from a server that does not lead.
+    /// 307: the server is not the leader.
     Redirected,
-    /// 503: the server knows of no leader.
+    /// 503: no leader is known.
     NoActive,
     /// A read whose connection broke.
     Broken,

@@ -35,7 +35,7 @@ pub(crate) struct PendingRequest {
     lane: Lane,
     until: Instant,
     place: QueueEnd,
-    /// How often its connection broke.
+    /// The number of times the request's connection broke.
     breaks: u32,
 }
 

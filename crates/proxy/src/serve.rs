@@ -20,7 +20,7 @@ use crate::inbound::Inbound;
 use crate::socket::{Line, Socket};
 use crate::two;
 
-/// The largest head of a request, in bytes; a larger one is answered with 431.
+/// The maximum size of a request head, in bytes. A larger one is rejected with 431.
 pub(crate) const HEAD: u32 = 64 << 10;
 
 /// The stage of shutdown.

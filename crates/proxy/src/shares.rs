@@ -48,7 +48,7 @@ impl<K: Eq + Hash + Copy> Shares<K> {
         }
     }
 
-    /// How much is taken.
+    /// Returns the total amount reserved.
     pub(crate) fn used(&self) -> u64 {
         self.used
     }

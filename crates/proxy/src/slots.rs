@@ -11,9 +11,9 @@ use crate::shares::Shares;
 /// The end of the queue at which a request is inserted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum QueueEnd {
-    /// A request on its first try.
+    /// The back of the queue, for a first attempt.
     Back,
-    /// A request that had a slot and was refused: it has waited already.
+    /// The front of the queue, for a retried request that has already waited.
     Front,
 }
 
@@ -82,7 +82,7 @@ impl<K: Eq + Hash + Copy, W> Slots<K, W> {
         None
     }
 
-    /// How many slots are taken.
+    /// Returns the number of slots in use.
     pub(crate) fn used(&self) -> u64 {
         self.shares.used()
     }

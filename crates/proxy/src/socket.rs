@@ -18,18 +18,18 @@ pub(crate) struct Socket {
 }
 
 impl Socket {
-    /// Takes a connection over.
+    /// Wraps an accepted connection.
     pub(crate) fn new(tcp: TcpStream) -> Self {
         let (input, output) = tcp.into_split();
         Self { input, output: Arc::new(output) }
     }
 
-    /// Watches the connection while something else reads and writes.
+    /// Returns a disconnect detector that can be used alongside reads and writes.
     pub(crate) fn line(&self) -> Line {
         Line(Arc::clone(&self.output))
     }
 
-    /// Writes as soon as there is room.
+    /// Polls a write once the socket is writable.
     fn poll_output(
         &self,
         cx: &mut Context<'_>,

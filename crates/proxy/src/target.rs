@@ -10,7 +10,7 @@ pub(crate) struct TargetFlags(pub(crate) u8);
 
 /// A request line was received.
 const LINE: u8 = 1;
-/// There is a `#` in it.
+/// The request line contains a `#`.
 const CUT: u8 = 2;
 /// A `#` was received anywhere since the last idle period.
 const NEAR: u8 = 4;

@@ -30,19 +30,19 @@ use crate::body::{BodyError, RequestBody};
 const CONNECT: Duration = Duration::from_secs(2);
 /// The idle timeout in the pool. The server closes connections after five minutes.
 const IDLE: Duration = Duration::from_secs(60);
-/// The largest head of an answer, in bytes.
+/// The maximum size of a response head, in bytes.
 const HEAD: usize = 64 << 10;
 
 /// An error connecting to a server.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConnectError {
-    /// TCP or TLS.
+    /// The TCP connection or TLS handshake failed.
     #[error("cannot connect")]
     Io(#[from] io::Error),
-    /// HTTP, before anything was sent.
+    /// The HTTP handshake failed before anything was sent.
     #[error("the HTTP handshake failed")]
     Http(#[from] hyper::Error),
-    /// Too slow.
+    /// The connection attempt timed out.
     #[error("no connection within {} s", CONNECT.as_secs())]
     TooSlow,
 }
@@ -52,11 +52,11 @@ pub(crate) enum ConnectError {
 pub(crate) enum Failure {
     /// Nothing was sent.
     NotSent,
-    /// The connection ended before the answer did.
+    /// The connection closed before the response was complete.
     Broken,
     /// Another server became the leader, and this one has not responded.
     Deposed,
-    /// Too slow.
+    /// The response timed out.
     Silent,
     /// A read needs a streamed response, and no streaming slot is free.
     Crowded,
@@ -64,7 +64,7 @@ pub(crate) enum Failure {
     Body(BodyError),
 }
 
-/// One server.
+/// The connection pool for one server.
 pub(crate) struct Upstream {
     address: Address,
     source: Option<IpAddr>,
@@ -145,7 +145,7 @@ pub(crate) type Reply = Pin<
 /// A server connection, driven by its owner through these methods.
 pub(crate) struct Wire {
     sender: SendRequest<RequestBody>,
-    /// `None` once it has ended.
+    /// The connection, or `None` once it has closed.
     connection: Option<Box<Connection<TokioIo<TlsStream<TcpStream>>, RequestBody>>>,
     used: Instant,
 }

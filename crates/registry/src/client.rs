@@ -85,7 +85,7 @@ impl Registries {
     /// Creates a client without sending any request.
     ///
     /// # Errors
-    /// [`NoRegistries`]
+    /// Fails if the CA certificates are invalid or the HTTPS client cannot be created.
     pub fn new(settings: Settings, logins: Arc<dyn Logins>) -> Result<Self, NoRegistries> {
         let mut builder = reqwest::Client::builder()
             .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))

@@ -52,7 +52,7 @@ impl Default for Options {
 /// An error copying an image. Content that was already transferred is not sent again.
 #[derive(Debug, thiserror::Error)]
 pub enum CopyError {
-    /// It cannot be read or written.
+    /// The source cannot be read, or the target cannot be written.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The media type is not supported.
@@ -60,12 +60,12 @@ pub enum CopyError {
     Unknown {
         /// The repository or layout.
         place: String,
-        /// Its digest.
+        /// The manifest's digest.
         digest: Digest,
-        /// Its media type.
+        /// The unsupported media type.
         media_type: String,
     },
-    /// It has no image for that platform.
+    /// The source has no image for the requested platform.
     #[error("{place} has no image for {wanted}; it has {there}")]
     NoPlatform {
         /// The repository or layout.
@@ -98,7 +98,7 @@ pub enum CopyError {
 /// Copies an image, or all images of an index. Skips content that the target has, and updates the tag last.
 ///
 /// # Errors
-/// [`CopyError`]
+/// Fails if the source has no matching image, a transfer fails, or the copy is stopped.
 pub async fn copy(source: &Image, target: &Image, options: &Options) -> Result<Receipt, CopyError> {
     let (found, bytes) = source.resolve().await?;
     let (found, bytes) = platforms::choose(&source.store, found, bytes, &options.platforms).await?;

@@ -13,7 +13,7 @@ use vaultyard_model::Secret;
 
 use file::{Answer, Reconciler};
 
-/// The largest file that is read, in bytes.
+/// The maximum size of a credentials file, in bytes.
 const LARGEST: u64 = 4 << 20;
 
 /// Credentials for a registry.
@@ -37,9 +37,9 @@ pub enum LoginError {
         "cannot read the registry credentials in {path}: {why}; run `docker login` or `podman login` again"
     )]
     File {
-        /// The file.
+        /// The path of the credentials file.
         path: String,
-        /// What is wrong.
+        /// The reason the file cannot be used.
         why: String,
     },
     /// The credential helper failed.
@@ -47,9 +47,9 @@ pub enum LoginError {
         "cannot get credentials from {program}: {why}; to debug, run: echo HOST | {program} get"
     )]
     Helper {
-        /// Its name.
+        /// The name of the helper executable.
         program: String,
-        /// Its error message.
+        /// The helper's error message.
         why: String,
     },
     /// Another credential source failed.

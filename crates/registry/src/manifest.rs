@@ -52,11 +52,11 @@ impl Descriptor {
 /// An operating system and CPU architecture.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Platform {
-    /// `linux`.
+    /// The operating system, such as `linux`.
     pub os: String,
-    /// `amd64`, `arm64`, as Go names them.
+    /// The CPU architecture as Go names it, such as `amd64` or `arm64`.
     pub architecture: String,
-    /// `v7`.
+    /// The CPU variant, such as `v7`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub variant: Option<String>,
 }
@@ -65,7 +65,7 @@ pub struct Platform {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Manifest {
-    /// Always 2.
+    /// The schema version, which is always 2.
     pub schema_version: u32,
     /// The manifest's own media type.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -89,7 +89,7 @@ pub struct Manifest {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Index {
-    /// Always 2.
+    /// The schema version, which is always 2.
     pub schema_version: u32,
     /// The index's own media type.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -16,9 +16,9 @@ const LAYOUT: &str = "oci:";
 /// A reference to an image in a registry or an OCI layout.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ImageName {
-    /// `HOST/REPOSITORY[:TAG|@DIGEST]`.
+    /// An image in a registry: `HOST/REPOSITORY[:TAG|@DIGEST]`.
     Registry(Remote),
-    /// `oci:PATH[:TAG]`.
+    /// An image in an OCI layout: `oci:PATH[:TAG]`.
     Layout {
         /// The directory or archive.
         path: PathBuf,
@@ -124,7 +124,7 @@ fn is_host(text: &str) -> bool {
         && text.bytes().all(|it| it.is_ascii_alphanumeric() || b".-:[]".contains(&it))
 }
 
-/// OCI distribution specification, "Pulling manifests".
+/// Returns whether the text is a valid tag (OCI distribution specification, "Pulling manifests").
 fn is_tag(text: &str) -> bool {
     let is_word = |it: u8| it.is_ascii_alphanumeric() || it == b'_';
     (1..=128).contains(&text.len())

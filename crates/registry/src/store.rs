@@ -28,9 +28,9 @@ pub enum StoreError {
     /// The registry denied access.
     #[error("cannot {act} at {place}: access denied: {why}")]
     Denied {
-        /// The repository.
+        /// The repository name, including the registry.
         place: String,
-        /// The operation.
+        /// The operation that failed.
         act: String,
         /// The registry's message, or the reason why authentication failed.
         why: String,
@@ -38,9 +38,9 @@ pub enum StoreError {
     /// The operation kept failing until the retry timeout.
     #[error("cannot {act} at {place}: registry unavailable: {why}")]
     Unavailable {
-        /// The repository.
+        /// The repository name, including the registry.
         place: String,
-        /// The operation.
+        /// The operation that failed.
         act: String,
         /// The last error.
         why: String,
@@ -50,19 +50,19 @@ pub enum StoreError {
     Odd {
         /// The repository or layout.
         place: String,
-        /// The operation.
+        /// The operation that failed.
         act: String,
-        /// What is wrong.
+        /// A description of the unexpected result.
         why: String,
     },
     /// The content does not match its digest or size, and was not used.
     #[error("{what} from {place} is damaged: {why}; copy it to {place} again")]
     Damaged {
-        /// Where it came from.
+        /// The repository or layout that served the content.
         place: String,
-        /// Its digest.
+        /// The content's expected digest.
         what: String,
-        /// What differs.
+        /// A description of the mismatch.
         why: String,
     },
     /// The caller stopped the copy.
@@ -71,9 +71,9 @@ pub enum StoreError {
     /// A file cannot be read or written.
     #[error("cannot {act} {path}: {why}")]
     File {
-        /// The operation.
+        /// The operation that failed.
         act: &'static str,
-        /// The file.
+        /// The path of the file.
         path: String,
         /// The OS error.
         why: std::io::Error,
@@ -89,7 +89,7 @@ pub enum Store {
     Layout(Layout),
 }
 
-/// The way a blob reached the target.
+/// The result of storing a blob in the target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Arrival {
     /// It already existed, or was mounted from another repository.
@@ -101,7 +101,7 @@ pub enum Arrival {
 /// An image in a store.
 #[derive(Clone)]
 pub struct Image {
-    /// The store.
+    /// The repository or layout that holds the image.
     pub store: Store,
     /// The tag or digest, or `None` for the only image.
     pub version: Option<Version>,
@@ -128,7 +128,7 @@ impl Image {
     /// Fetches the image's current manifest.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the manifest is missing, unreadable or invalid.
     pub async fn resolve(&self) -> Result<(Descriptor, Bytes), StoreError> {
         self.store.resolve(self.version.as_ref()).await
     }
@@ -146,7 +146,7 @@ impl Store {
     /// Fetches the manifest for a tag or digest or, with `None`, the only one.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the manifest is missing, unreadable or invalid.
     pub async fn resolve(
         &self,
         version: Option<&Version>,
@@ -176,7 +176,7 @@ impl Store {
     /// Fetches the manifest with this digest.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the manifest is missing, unreadable or does not match the digest.
     pub async fn manifest(&self, digest: &Digest) -> Result<(Descriptor, Bytes), StoreError> {
         match self {
             Self::Registry(repository) => {
@@ -189,7 +189,7 @@ impl Store {
     /// Returns whether the manifest exists, which implies that its content does too.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the store cannot be queried.
     pub async fn has_manifest(&self, digest: &Digest) -> Result<bool, StoreError> {
         match self {
             Self::Registry(repository) => repository.has_manifest(digest).await,
@@ -200,7 +200,7 @@ impl Store {
     /// Reads a blob from `offset` without verifying it. Use [`Feed`] for verified reads.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the blob is missing or cannot be opened.
     pub async fn blob(&self, blob: &Descriptor, offset: u64) -> Result<BlobReader, StoreError> {
         match self {
             Self::Registry(repository) => Ok(BlobReader::remote(repository.clone(), blob, offset)),
@@ -229,7 +229,7 @@ impl Store {
     /// Returns whether a blob exists.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the store cannot be queried.
     pub async fn has_blob(&self, blob: &Descriptor) -> Result<bool, StoreError> {
         match self {
             Self::Registry(repository) => repository.has_blob(blob).await,
@@ -240,7 +240,7 @@ impl Store {
     /// Stores the blob from `feed`, resuming an earlier attempt if possible.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the blob cannot be read, verified or written, or the copy is stopped.
     pub async fn put_blob(&self, feed: &mut Feed<'_>) -> Result<Arrival, StoreError> {
         match self {
             Self::Registry(repository) => repository.put_blob(feed).await,
@@ -252,7 +252,7 @@ impl Store {
     /// [`referrers`](Self::referrers) then lists it.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the manifest cannot be written.
     pub async fn put_manifest(
         &self,
         manifest: &Descriptor,
@@ -268,7 +268,7 @@ impl Store {
     /// Returns the manifests that have this subject.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the referrers cannot be listed.
     pub async fn referrers(&self, subject: &Digest) -> Result<Vec<Descriptor>, StoreError> {
         match self {
             Self::Registry(repository) => repository.referrers(subject).await,

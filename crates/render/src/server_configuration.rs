@@ -65,9 +65,9 @@ pub struct Paths {
 /// The owner of the unix socket, as numeric IDs that the server uses without a lookup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Owner {
-    /// The user's id.
+    /// The user ID.
     pub user: u32,
-    /// The group's id.
+    /// The group ID.
     pub group: u32,
 }
 

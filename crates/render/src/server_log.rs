@@ -15,7 +15,7 @@ pub struct LastWords {
     pub no_space: bool,
 }
 
-/// The longest reason, in characters; panics can be very long.
+/// The maximum length of a reason, in characters. Panic messages can be very long.
 const LONGEST: usize = 400;
 
 /// Line prefixes that appear at every exit and explain nothing.

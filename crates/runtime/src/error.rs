@@ -17,7 +17,7 @@ pub enum RuntimeError {
     /// A document cannot be read.
     #[error("cannot read {}: {error}", file.display())]
     Unreadable {
-        /// Its file.
+        /// The path of the document.
         file: PathBuf,
         /// The cause.
         error: io::Error,
@@ -25,24 +25,24 @@ pub enum RuntimeError {
     /// A file that the document refers to has invalid content.
     #[error("{}: {what}", path.display())]
     UnusableFile {
-        /// The file.
+        /// The path of the invalid file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The validation error.
         what: &'static str,
     },
     /// The CA in the document cannot sign the cluster's CA.
     #[error("cannot use the CA in {}: {what}", path.display())]
     UnusableAuthority {
-        /// The file with its certificate.
+        /// The path of the CA certificate.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The reason why the CA cannot be used.
         what: String,
     },
     /// A document is invalid.
     #[error("{0}")]
     Document(Findings),
     /// A document is not valid text.
-    #[error("{0} is not text")]
+    #[error("cannot read {0}: it is not valid UTF-8 or UTF-16 text")]
     NotText(String),
     /// The document file changed after it was read.
     #[error("cannot update {}: it changed after it was read", .0.display())]
@@ -59,7 +59,7 @@ pub enum RuntimeError {
     /// The keys that unseal a snapshot's data are lost.
     #[error("the keys for snapshot {name} ({rekey}) are missing or cannot be decrypted")]
     SnapshotWithoutKeys {
-        /// The snapshot.
+        /// The snapshot name.
         name: Name,
         /// The origin of the keys: `initialisation` or, for example, `rekey 2`.
         rekey: String,
@@ -91,7 +91,7 @@ pub enum RuntimeError {
     #[error("cannot set up auth methods: {0}")]
     NoLogins(String),
     /// No keys were given to unseal a server.
-    #[error("there are no keys")]
+    #[error("cannot unseal the server: there are no keys")]
     NoKeys,
     /// A temporary server did not reach the required state.
     #[error("the temporary server did not become {wanted} within {within:?}: {seen}")]
@@ -115,22 +115,22 @@ pub enum RuntimeError {
         file.display()
     )]
     NotOfSnapshot {
-        /// The file.
+        /// The path of the document.
         file: PathBuf,
-        /// The version in it.
+        /// The version that the document declares.
         version: vaultyard_model::Version,
         /// The version that took the snapshot.
         snapshot: vaultyard_model::Version,
     },
-    /// The keys can be accessed only through the target.
+    /// The key store or key-encryption key is inside the cluster, so it cannot be opened from outside.
     #[error("the document stores the keys or their key-encryption key inside the cluster")]
     KeysBesideCluster,
     /// An environment variable is not a service address.
     #[error("{variable} is {text:?}, which is not a valid service address")]
     NoAddress {
-        /// The variable.
+        /// The variable name.
         variable: String,
-        /// Its value.
+        /// The invalid value.
         text: String,
     },
     /// A port cannot be bound.
@@ -150,9 +150,9 @@ pub enum RuntimeError {
     #[error("cannot find the path of the vaultyard executable")]
     NoOwnProgram,
     /// The binary now at this executable's path does not run.
-    #[error("{} --version: {why}", program.display())]
+    #[error("cannot run {} --version: {why}", program.display())]
     ProgramDoesNotRun {
-        /// Its file.
+        /// The path of the binary.
         program: PathBuf,
         /// The cause.
         why: String,

@@ -32,13 +32,13 @@ pub struct Failure {
 /// The kind of a failure, as reported by the control socket and the exit code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
-    /// The work failed.
+    /// The operation failed.
     Failed = 1,
-    /// Wrong usage or bad input; nothing was changed.
+    /// The usage or input is invalid. Nothing was changed.
     BadInput = 2,
-    /// Not ready in time.
+    /// The operation timed out.
     NotInTime = 4,
-    /// Refused, or not confirmed.
+    /// The operation was refused or not confirmed.
     Refused = 5,
     /// Interrupted by the user.
     Interrupted = 130,

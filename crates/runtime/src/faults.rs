@@ -13,7 +13,7 @@ use jiff::SignedDuration;
 use vaultyard_keys::fault::{FaultHook, points};
 use vaultyard_target_local::Spawner;
 
-/// Runs `what` between the two fault points for `name`.
+/// Runs `what` between the `before` and `after` fault points of `name`.
 pub async fn around<T>(
     faults: &dyn FaultHook,
     area: &str,

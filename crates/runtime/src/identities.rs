@@ -23,7 +23,7 @@ use vaultyard_vault::{Client, Endpoint, Session};
 use crate::error::RuntimeError;
 use crate::failure::{Failure, bad_input, cannot, failed};
 
-/// How long a client certificate is valid; it is renewed after two thirds of this.
+/// The lifetime of a client certificate. It is renewed after two thirds of this.
 const LIFETIME: Duration = Duration::from_secs(30 * 24 * 3600);
 
 /// Loads the parent of the cluster's CA, if the document specifies one.

@@ -50,7 +50,7 @@ pub trait Own: Send + Sync {
 /// Opens the key store and encryption in the document, without contacting any service.
 ///
 /// # Errors
-/// Reports what cannot be opened, where, and what to do.
+/// Fails if the key store or the key encryption cannot be opened.
 pub async fn open(keys: &Keys, own: &dyn Own) -> Result<Opened, Failure> {
     let store = store(&keys.store, own).await?;
     let encryption = encryption(keys, &*store, own).await?;
@@ -60,7 +60,7 @@ pub async fn open(keys: &Keys, own: &dyn Own) -> Result<Opened, Failure> {
 /// Opens the key store in the document.
 ///
 /// # Errors
-/// As [`open`].
+/// Fails if the key store cannot be opened.
 pub async fn store(store: &Store, own: &dyn Own) -> Result<Arc<dyn KeyStore>, Failure> {
     match elsewhere(store)? {
         Some(elsewhere) => Ok(elsewhere),
@@ -74,7 +74,7 @@ pub async fn store(store: &Store, own: &dyn Own) -> Result<Arc<dyn KeyStore>, Fa
 /// Opens the key store and encryption if both are external to the target.
 ///
 /// # Errors
-/// As [`open`], and if either is built into the target.
+/// Fails if either cannot be opened, or is built into the target.
 pub fn open_elsewhere(keys: &Keys) -> Result<Opened, Failure> {
     match (elsewhere(&keys.store)?, not_beside(&keys.encryption)?) {
         (Some(store), Some(encryption)) => Ok((store, encryption)),
@@ -85,7 +85,7 @@ pub fn open_elsewhere(keys: &Keys) -> Result<Opened, Failure> {
 /// Opens an external key store. Returns `None` if the target stores the keys.
 ///
 /// # Errors
-/// As [`open`].
+/// Fails if the external key store cannot be opened.
 pub fn elsewhere(store: &Store) -> Result<Option<Arc<dyn KeyStore>>, Failure> {
     Ok(match store {
         Store::Directory { .. } | Store::KubernetesSecret => None,
@@ -110,7 +110,7 @@ pub fn for_snapshots(store: &Store) -> Option<Arc<dyn SnapshotStore>> {
     Some(opened.unwrap_or_else(|failure| Arc::new(Shut::from_failure(store, &failure))))
 }
 
-/// Opens the bucket of the servers' data, for the records of its owner. The servers ignore them.
+/// Opens the servers' data bucket to access its ownership records, which the servers ignore.
 pub(crate) fn data_store(servers: &Servers) -> Option<Arc<dyn KeyStore>> {
     let (bucket, prefix) = (servers.bucket.clone()?, Prefix::new("vaultyard")?);
     let store = match servers.environment.get("STORAGE_EMULATOR_HOST") {

@@ -1,4 +1,4 @@
-//! `/metrics` of Vaultyard itself, on loopback, in the OpenMetrics text format.
+//! Serves Vaultyard's own `/metrics` on loopback, in the OpenMetrics text format.
 
 use std::fmt;
 use std::net::SocketAddr;

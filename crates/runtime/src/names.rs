@@ -89,13 +89,13 @@ fn google_provider(google: &GoogleCloudDns, host: &DnsName) -> Result<GoogleDns,
     GoogleDns::new(account, emulator.as_ref(), choice).map_err(failed)
 }
 
-/// Returns how the cluster instance with this id appears in ownership records.
+/// Returns the identity of this cluster instance in ownership records.
 pub fn instance(ownership: &Ownership, id: String) -> Instance {
     Instance { id, trusts_owner_id: ownership.id_is_explicit, leaving: false }
 }
 
-/// Deletes the host name of a cluster that is destroyed, or releases it if the policy deletes
-/// nothing. `address` is where the cluster listened. Returns why the name stays, if it does.
+/// Deletes the DNS records of a destroyed cluster, or releases them if the policy forbids deletion. `address` is the
+/// cluster's former address. Returns the reason if the records remain.
 pub async fn withdraw(
     dns: &Dns,
     instance_id: String,

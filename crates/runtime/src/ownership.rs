@@ -20,7 +20,7 @@ const DEADLINE: Duration = Duration::from_secs(10);
 /// Returns this cluster's instance, or `None` while it is unknown.
 pub type Identify = Arc<dyn Fn() -> Option<Instance> + Send + Sync>;
 
-/// What a store holds.
+/// The purpose of a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     /// The encrypted unseal keys.
@@ -45,7 +45,7 @@ impl Role {
 /// A store that belongs to another cluster instance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Foreign {
-    /// What it holds.
+    /// The purpose of the store.
     pub role: Role,
     place: String,
     owner: Instance,
@@ -74,8 +74,8 @@ pub struct Stores {
 }
 
 impl Stores {
-    /// Opens the stores that the document names. `keys` is its key store, and `keys_outside` is
-    /// whether that is outside the cluster's own state directory or namespace.
+    /// Opens the stores that the document specifies. `keys` is the key store, and `keys_outside` is whether it is
+    /// outside the cluster's state directory or namespace.
     pub fn for_cluster(
         cluster: &Cluster,
         keys: Arc<dyn KeyStore>,
@@ -93,10 +93,10 @@ impl Stores {
         Arc::new(Self { us, keys, outside })
     }
 
-    /// Returns who owns the store with this role; `None` if it is not outside the cluster.
+    /// Returns the ownership of the store with this role, or `None` if the store is not external.
     ///
     /// # Errors
-    /// [`KeyStorageError`] of the store.
+    /// Fails if the store's ownership records cannot be read.
     pub async fn ownership(&self, role: Role) -> Result<Option<Ownership>, KeyStorageError> {
         match self.store(role) {
             Some(store) => in_time(store, owner::look(store)).await.map(Some),
@@ -113,11 +113,12 @@ impl Stores {
         all
     }
 
-    /// Claims the stores that have no owner. Stops at the first one that another instance owns and
-    /// returns it: a cluster that runs on another one's keys must not claim that one's snapshots.
+    /// Claims all unowned stores. Stops at the first store that another instance owns and returns it, so that a cluster
+    /// using another cluster's keys does not claim its snapshots.
     ///
     /// # Errors
-    /// [`KeyStorageError`] of the key store. A cluster works without access to the other stores.
+    /// Fails if the key store cannot be claimed. Errors from the other stores are ignored, because the cluster can run
+    /// without them.
     pub async fn claim(&self) -> Result<Option<Foreign>, KeyStorageError> {
         for (role, _) in &self.outside {
             match self.record(*role, Event::Claimed).await {
@@ -131,10 +132,10 @@ impl Stores {
         Ok(None)
     }
 
-    /// Takes over the stores that another instance owns, and returns a report.
+    /// Adopts the stores that another instance owns, and returns a summary for the user.
     ///
     /// # Errors
-    /// [`KeyStorageError`] of a store. The call can be repeated.
+    /// Fails if a store's owner cannot be read or recorded. It is safe to retry.
     pub async fn adopt(&self) -> Result<String, KeyStorageError> {
         let mut lines = Vec::new();
         for (role, _) in &self.outside {
@@ -147,7 +148,7 @@ impl Stores {
         Ok(if lines.is_empty() { nothing() } else { lines.join("\n") })
     }
 
-    /// Gives up the stores that this instance owns, as far as they can be reached.
+    /// Releases the stores that this instance owns, ignoring errors.
     pub async fn release(&self) {
         for (role, _) in &self.outside {
             self.record(*role, Event::Released).await.ok();

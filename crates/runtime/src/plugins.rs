@@ -54,7 +54,7 @@ pub async fn place(
 /// Fetches a plugin to verify its checksum, then discards it.
 ///
 /// # Errors
-/// As [`place`].
+/// Fails if the binary cannot be fetched or its checksum does not match.
 pub async fn check(plugin: &Plugin, progress: &Progress) -> Result<(), Failure> {
     fetch(plugin, &std::env::temp_dir(), &Logins::OfPerson, progress).await.map(drop)
 }

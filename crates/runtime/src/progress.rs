@@ -8,7 +8,7 @@ pub trait Show: Send + Sync {
     /// Reports a completed step.
     fn done(&self, what: &str);
 
-    /// Reports what is being waited for.
+    /// Reports the step that is in progress.
     fn waiting(&self, what: String);
 
     /// Prints a message that is not a step.
@@ -45,7 +45,7 @@ impl Progress {
         self.with(|show| show.done(&what.to_string()));
     }
 
-    /// Reports what is being waited for.
+    /// Reports the step that is in progress.
     pub fn waiting(&self, what: impl Display) {
         self.with(|show| show.waiting(what.to_string()));
     }

@@ -37,7 +37,7 @@ pub struct RunningProxy {
 pub struct Parts {
     /// The listener for clients.
     pub listener: TcpListener,
-    /// The limits, and the servers.
+    /// The proxy's limits and upstream servers.
     pub config: Config,
     /// The certificate presented to clients.
     pub certificate: Arc<dyn ResolvesServerCert>,

@@ -11,7 +11,7 @@ use crate::document::Document;
 use crate::error::RuntimeError;
 use crate::failure::{Failure, bad_input, refused};
 
-/// The target of a rollback.
+/// The state that a rollback restores.
 pub enum Back {
     /// The previous document.
     Document(Box<Document>),

@@ -54,7 +54,7 @@ impl Api for ServerApi {
 /// Loads the settings that a cluster's document lists, relative to `directory`. Returns `None` if it lists none.
 ///
 /// # Errors
-/// A file is missing or invalid.
+/// Fails if a file is missing or invalid.
 pub fn load(spec: &SettingsSpec, directory: &Path) -> Result<Option<Loaded>, Failure> {
     if spec.files.is_empty() {
         return Ok(None);
@@ -103,7 +103,7 @@ fn read_at_most(path: &Path, limit: usize) -> std::io::Result<Vec<u8>> {
 /// Reads a secret from a file, without the line ending that an editor or `echo` adds to a single line.
 ///
 /// # Errors
-/// The file is unreadable, empty, too large or not text.
+/// Fails if the file is unreadable, empty, too large or not text.
 pub fn file_secret(name: &str, path: &Path) -> Result<Secret, Failure> {
     let cannot = |reason: &dyn std::fmt::Display| {
         Failure::text(

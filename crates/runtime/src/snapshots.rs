@@ -57,13 +57,13 @@ pub fn listed(kept: StoredSnapshot) -> Listed {
 
 /// The leader, with an administrator's token.
 pub struct Leader<'a> {
-    /// The cluster.
+    /// The cluster name.
     pub cluster: &'a ClusterName,
     /// The leader's name.
     pub server: &'a ServerName,
     /// The client for the leader.
     pub client: &'a Client,
-    /// The token. It is revoked once the snapshot is taken.
+    /// The administrator's token. It is revoked once the snapshot is taken.
     pub token: &'a Secret,
 }
 

@@ -46,7 +46,7 @@ pub fn print(text: impl std::fmt::Display) -> Result<(), Failure> {
     }
 }
 
-/// The home directory.
+/// Returns the user's home directory.
 pub fn home() -> Option<PathBuf> {
     std::env::var_os("HOME").filter(|home| !home.is_empty()).map(PathBuf::from)
 }

@@ -12,7 +12,7 @@ use crate::error::RuntimeError;
 use crate::failure::{Failure, cannot, failed};
 use crate::system;
 
-/// The prefix of their names.
+/// The name prefix of temporary directories.
 const PREFIX: &str = "vaultyard.";
 /// The age below which a directory may not have been locked yet.
 const YOUNG: Duration = Duration::from_secs(60);

@@ -21,13 +21,13 @@ pub use confirm::confirm;
 use evaluator::{Claim, Evaluator, Question};
 use policies::Policies;
 
-/// How many principals one failed `only` test reports.
+/// The maximum number of principals reported for one failed `only` test.
 const MAX_OFFENDERS: usize = 10;
 
 /// A principal that has, or may have, a capability.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Holder {
-    /// Its name, such as `group/shop`.
+    /// The principal's name, such as `group/shop`.
     pub principal: String,
     /// The paths on which it has the capability.
     #[serde(flatten)]
@@ -42,12 +42,12 @@ pub enum Extent {
     All,
     /// At least one path.
     Some {
-        /// Such a path.
+        /// An example of such a path.
         example: String,
     },
-    /// The settings do not determine it.
+    /// The extent cannot be determined from the settings.
     Unknown {
-        /// Why not.
+        /// The reason it cannot be determined.
         reason: String,
     },
 }
@@ -101,7 +101,7 @@ fn failures(evaluator: &Evaluator<'_>, test: &AccessTest) -> Result<Vec<Diagnost
 /// Returns the principals that have, or may have, a capability on any path of a pattern.
 ///
 /// # Errors
-/// The capability or the pattern is invalid, or the policies are too complex.
+/// Fails if the capability or pattern is invalid, or the policies are too complex.
 pub fn who_can(
     settings: &Settings,
     namespace: &str,

@@ -1,4 +1,4 @@
-//! The port to a server's HTTP API.
+//! The interface to a server's HTTP API.
 
 use std::time::Duration;
 
@@ -9,14 +9,14 @@ use vaultyard_model::port::server::CallError;
 
 use crate::Address;
 
-/// The delays before a request is repeated. They add up to more than a leader election takes.
+/// The retry delays. Their sum exceeds the duration of a leader election.
 const BACKOFF_MILLISECONDS: [u64; 12] =
     [100, 200, 400, 800, 1_000, 2_000, 2_000, 4_000, 4_000, 8_000, 8_000, 16_000];
 
-/// The number of requests in flight.
+/// The maximum number of concurrent requests.
 const CONCURRENCY: usize = 8;
 
-/// What a request does. It has no `Debug`, because a body may contain secrets.
+/// A request's operation. It does not implement `Debug`, because a body may contain secrets.
 #[derive(Clone, Copy)]
 pub enum Operation<'a> {
     /// Reads a path.
@@ -81,7 +81,7 @@ impl dyn Api + '_ {
         }
     }
 
-    /// Sends a request, and repeats it while the server throttles or has no leader.
+    /// Sends a request, retrying while it is rate limited or the cluster has no leader.
     pub(crate) async fn retry(
         &self,
         operation: Operation<'_>,
@@ -134,7 +134,7 @@ pub(crate) fn was_not_executed(error: &CallError) -> bool {
     }
 }
 
-/// Returns whether a mount was refused because its path is taken.
+/// Returns whether a mount was rejected because its path is already in use.
 pub(crate) fn is_path_in_use(error: &CallError) -> bool {
     matches!(error, CallError::Refused { errors, .. } if errors.iter().any(|it| it.contains("already in use")))
 }

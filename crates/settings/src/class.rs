@@ -1,4 +1,4 @@
-//! What the generic engine must know about an item: whether it holds data, what is fixed, and when it is written.
+//! Classifies items by whether they hold data, which fields are immutable, and when they are written.
 
 use crate::mounts::Mounts;
 use crate::{Item, Kind};
@@ -6,13 +6,13 @@ use crate::{Item, Kind};
 /// The behaviour of a path that its schema does not describe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// Writing it again is harmless, and deleting it loses only what the document declares.
+    /// An item that is safe to rewrite, and can be recreated from the document.
     Plain,
     /// The configuration of a mount, or an object that others refer to. It is written first.
     Configuration,
-    /// It refers to plain items, so it is written after them.
+    /// An item that refers to plain items, and is therefore written after them.
     Dependent,
-    /// Every write generates a new key: an SSH CA or a TOTP key.
+    /// An item that generates a new key on every write: an SSH CA or a TOTP key.
     Generated,
     /// A transit key, which is created at one path and changed at another.
     TransitKey,
@@ -20,7 +20,7 @@ pub(crate) enum Class {
     Credential,
     /// A database connection. After `rotate-root`, only the server knows its password.
     Connection,
-    /// Writing it changes an account in another system.
+    /// An item that changes an account in an external system when written.
     ExternalAccount,
     /// A secret in a KV engine.
     Data,
@@ -79,7 +79,7 @@ impl Class {
         fields.contains(&field)
     }
 
-    /// Returns when an item is written. Items of one stage do not depend on each other, except through references.
+    /// Returns the stage in which an item is written. Items in one stage depend on each other only through references.
     pub(crate) fn stage(self, item: &Item) -> Stage {
         match (item.kind, self) {
             (Kind::Namespace, _) => Stage::Namespaces,
@@ -96,7 +96,7 @@ impl Class {
     }
 }
 
-/// The order of an apply.
+/// The stages of an apply, in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Stage {
     Namespaces,

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// Returns whether two responses have the same meaning. The order of a list and the spelling of "empty" can differ.
+/// Returns whether two responses are equivalent, ignoring list order and the representation of empty values.
 pub(crate) fn same(left: &Value, right: &Value) -> bool {
     match (left, right) {
         _ if left == right => true,
@@ -13,10 +13,9 @@ pub(crate) fn same(left: &Value, right: &Value) -> bool {
     }
 }
 
-/// Returns whether `live` is certainly how the server spells `declared`.
+/// Returns whether `live` is known to be the server's normalised form of `declared`.
 ///
-/// The server respells values in more ways than this knows, so it is used only where a wrong `false` costs one write or
-/// one warning.
+/// Not every normalisation is covered, so use this only where a false negative costs one write or warning.
 pub(crate) fn satisfies(declared: &Value, live: &Value) -> bool {
     match (declared, live) {
         _ if declared == live || (is_empty(declared) && is_empty(live)) => true,

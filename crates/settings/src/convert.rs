@@ -20,7 +20,7 @@ use crate::{Address, Diagnostic, Diagnostics, Fields, Item, Kind, Origin, Settin
 
 /// The sections that are translated.
 const SECTIONS: [&str; 5] = ["policies", "auth", "secrets", "groups", "group-aliases"];
-/// The sections that are not, and what to use instead.
+/// The unsupported sections, each with its alternative.
 const UNSUPPORTED: [(&str, &str); 4] = [
     ("audit", "Vaultyard configures an audit file on every server"),
     ("plugins", "list plugins in spec.servers.plugins"),
@@ -32,7 +32,7 @@ const UNSUPPORTED: [(&str, &str); 4] = [
 /// everything that was left out or needs attention. Secrets become references.
 ///
 /// # Errors
-/// The file is not a valid Bank-Vaults configuration.
+/// Fails if the file is not a valid Bank-Vaults configuration.
 pub fn bank_vaults(file: &str, content: &[u8]) -> Result<(String, Vec<Diagnostic>), Diagnostics> {
     let file: Arc<str> = file.into();
     let start = Origin { file: file.clone(), line: 1, column: 1 };

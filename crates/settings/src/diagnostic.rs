@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-/// How many diagnostics are printed; the rest are counted.
+/// The maximum number of diagnostics printed. The rest are only counted.
 const MAX_PRINTED: usize = 50;
 
 /// A position in a file. It is empty for settings that were read from a release or a cluster.
@@ -11,9 +11,9 @@ const MAX_PRINTED: usize = 50;
 pub struct Origin {
     /// The file name, as it was given.
     pub file: Arc<str>,
-    /// The line, from 1.
+    /// The one-based line number.
     pub line: usize,
-    /// The column, from 1.
+    /// The one-based column number.
     pub column: usize,
 }
 
@@ -26,11 +26,11 @@ impl fmt::Display for Origin {
 /// One error or warning.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Diagnostic {
-    /// Where it is.
+    /// The position in the settings file.
     pub origin: Origin,
-    /// What is wrong.
+    /// A description of the problem.
     pub message: String,
-    /// How to fix it.
+    /// A suggested fix.
     pub hint: Option<String>,
 }
 
@@ -65,7 +65,7 @@ impl Diagnostics {
     /// Fails with the errors in file order, if there are any.
     ///
     /// # Errors
-    /// `errors` is not empty.
+    /// Fails if `errors` is not empty.
     pub fn check(mut errors: Vec<Diagnostic>) -> Result<(), Self> {
         errors.sort();
         errors.dedup();

@@ -40,7 +40,7 @@ pub const MAX_FILE_SIZE: usize = 16 * 1024 * 1024;
 /// Valid settings and the files they came from.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Loaded {
-    /// The settings.
+    /// The compiled settings.
     pub settings: Settings,
     /// Declarations that are valid but probably unintended.
     pub warnings: Vec<Diagnostic>,
@@ -51,7 +51,7 @@ pub struct Loaded {
 /// Loads the documents in `files`, with `overlay` applied as a JSON merge patch. All input comes from `read`.
 ///
 /// # Errors
-/// All errors that can be found without a server, except for unknown field names and failed access tests.
+/// Returns all errors that can be found offline, except unknown field names and failed access tests.
 pub fn load(
     files: &[PathBuf],
     overlay: Option<&Path>,

@@ -21,14 +21,14 @@ pub const MARKER_PATH: &str = "settings";
 /// The time after which an apply that has not finished counts as interrupted.
 const APPLY_TIMEOUT: SignedDuration = SignedDuration::from_mins(15);
 
-/// Tells the reconciler that a cluster has settings, without a login that can read them.
+/// A record that signals to the reconciler that a cluster has settings, without requiring access to them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Marker {
-    /// What to do about drift.
+    /// The drift handling mode.
     pub mode: DriftMode,
     /// The start of the last apply. It changes with every apply.
     pub revision: String,
-    /// The same, until that apply has finished.
+    /// The start time of the apply in progress, if any.
     pub applying_since: Option<Timestamp>,
 }
 
@@ -75,10 +75,10 @@ impl Marker {
     }
 }
 
-/// Returns the managed items that were changed or deleted outside Vaultyard. It only reads.
+/// Returns the managed items that were changed or deleted outside Vaultyard. Writes nothing.
 ///
 /// # Errors
-/// The cluster cannot be read.
+/// Fails if the cluster cannot be read.
 pub async fn find(reader: &dyn Api) -> Result<Vec<Address>, SettingsError> {
     let store = Store::load(reader).await?;
     let receipts = || store.receipts.values().filter(|it| it.observed.is_some());

@@ -6,10 +6,10 @@ use vaultyard_model::port::server::CallError;
 
 use crate::{Address, Diagnostics};
 
-/// How many failed items are printed; the rest are counted.
+/// The maximum number of failed items printed. The rest are only counted.
 const MAX_PRINTED: usize = 20;
 
-/// Why settings cannot be planned or applied.
+/// An error planning or applying settings.
 #[derive(Debug, thiserror::Error)]
 pub enum SettingsError {
     /// The settings cannot be applied to this cluster. Nothing was written.
@@ -18,9 +18,9 @@ pub enum SettingsError {
     /// A request that the whole operation depends on has failed.
     #[error("cannot {action} {address}: the server {error}")]
     Request {
-        /// `read` or `write`.
+        /// The operation that failed: `read` or `write`.
         action: &'static str,
-        /// The path.
+        /// The requested API path.
         address: Address,
         /// The server's response.
         error: CallError,

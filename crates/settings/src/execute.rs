@@ -23,15 +23,15 @@ use crate::{Address, Kind, Plan, Secrets, SettingsError, access};
 pub struct Outcome {
     /// The number of items that were created, updated, deleted or run.
     pub changed: usize,
-    /// Writes that the server ignored, and steps that a rehearsal left out.
+    /// Warnings about writes that the server ignored and steps that a rehearsal skipped.
     pub warnings: Vec<String>,
 }
 
 /// Applies a plan. An item that fails does not stop those that are independent of it.
 ///
 /// # Errors
-/// An item has failed, the server contradicts an access test, or the cluster has become unavailable. Applying a new
-/// plan continues from there.
+/// Fails if an item fails, the server contradicts an access test, or the cluster becomes unavailable. Apply a new plan
+/// to resume.
 pub async fn apply(
     api: &dyn Api,
     mut plan: Plan,
@@ -142,7 +142,7 @@ impl Run<'_> {
                     written.push(step);
                 }
                 Err(Failure::Rehearsal) => self.outcome.warnings.push(format!(
-                    "{address} is not rehearsed, because it contacts another system"
+                    "{address} is not rehearsed, because it contacts an external system"
                 )),
                 Err(Failure::Unavailable(error)) => {
                     unavailable = Some(SettingsError::writing(&address)(error))
@@ -180,7 +180,7 @@ impl Run<'_> {
                 .cloned()
         };
         match parent.or_else(sibling) {
-            Some(cause) => Some(format!("not attempted, because {cause} has failed")),
+            Some(cause) => Some(format!("not attempted, because {cause} failed")),
             // The plan had only a built-in schema, or none, if the mount is new.
             None => schemas.validate(item, &live.mounts).first().map(ToString::to_string),
         }

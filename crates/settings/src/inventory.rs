@@ -25,14 +25,14 @@ const NOT_SETTINGS: &str = "issuer/{} key/{} code/{} data/{} metadata/{} {} conf
 pub struct Inventory {
     /// The items, with the fields that differ from their defaults.
     pub settings: Settings,
-    /// What was left out.
+    /// Warnings about omitted items and fields.
     pub warnings: Vec<String>,
 }
 
 /// Reads every policy, group and mount, and the paths below them that the server's schemas describe as settings.
 ///
 /// # Errors
-/// The cluster cannot be read.
+/// Fails if the cluster cannot be read.
 pub async fn inventory(api: &dyn Api) -> Result<Inventory, SettingsError> {
     let (mut live, mut schemas, mut items) = (Live::default(), Schemas::default(), Vec::new());
     let mut namespaces = vec![String::new()];
@@ -66,7 +66,7 @@ pub async fn inventory(api: &dyn Api) -> Result<Inventory, SettingsError> {
             _ => continue,
         };
         warnings.push(format!(
-            "the {lost} of {path} are not exported; another cluster would have its own"
+            "the {lost} of {path} are not exported; another cluster would generate new ones"
         ));
     }
     items.extend(managed.filter_map(|receipt| as_declared(receipt, &live, &store)));

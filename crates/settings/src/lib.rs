@@ -6,7 +6,7 @@
 //! server ──observe──▶ Live ──────┘
 //! ```
 //!
-//! The engine is generic: an item is a path and the fields written to it. The server respells what it stores, so an
+//! The engine is generic: an item is a path and the fields written to it. The server normalises its input, so an
 //! item is compared with its *receipt*, which records what was sent and what the server returned right afterwards.
 
 pub mod access;

@@ -17,7 +17,7 @@ pub(crate) use policies::mistakes;
 pub(crate) use references::dangling;
 pub(crate) use secrets::is_literal_secret;
 
-/// The exceptions that a document makes.
+/// The lint exemptions that a document declares.
 #[derive(Default)]
 pub(crate) struct Exemptions {
     /// The objects that are managed elsewhere.

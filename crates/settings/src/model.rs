@@ -18,7 +18,7 @@ pub type Fields = BTreeMap<String, Value>;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Settings {
-    /// What to do about changes made outside Vaultyard.
+    /// The drift handling mode.
     pub drift: DriftMode,
     /// The items, sorted by address. Addresses are unique.
     pub items: Vec<Item>,
@@ -28,14 +28,14 @@ pub struct Settings {
     pub remove: BTreeSet<Address>,
 }
 
-/// What to do about changes made outside Vaultyard.
+/// The handling of changes made outside Vaultyard.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum DriftMode {
-    /// Report them.
+    /// Drift is reported but not reverted.
     #[default]
     Report,
-    /// Revert them.
+    /// Drift is reverted.
     Enforce,
 }
 
@@ -76,19 +76,22 @@ impl fmt::Display for Address {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Kind {
-    /// `sys/namespaces/NAME`, in the parent namespace.
+    /// A namespace, at `sys/namespaces/NAME` in its parent.
     Namespace,
-    /// `sys/auth/PATH`. The fields are those of that endpoint, with the tuning fields in the map `config`.
+    /// An auth method, at `sys/auth/PATH`. It has that endpoint's fields, with the tuning fields in the map `config`.
     AuthMethod,
-    /// `sys/mounts/PATH`, with fields as for an auth method. The type `kv-v2` is `kv` with `options.version` `"2"`.
+    /// A secrets engine, at `sys/mounts/PATH`, with fields as for an auth method. The type `kv-v2` is `kv` with
+    /// `options.version` `"2"`.
     Engine,
-    /// `sys/policies/acl/NAME`, with the text in `policy`.
+    /// An ACL policy, at `sys/policies/acl/NAME`, with the text in `policy`.
     Policy,
-    /// `identity/group/name/NAME`.
+    /// An identity group, at `identity/group/name/NAME`.
     Group,
-    /// `identity/group-alias/GROUP`, with `name` and `mount_accessor`. The server knows an alias only by its ID.
+    /// A group alias, at `identity/group-alias/GROUP`, with `name` and `mount_accessor`. The server addresses an alias
+    /// only by its ID.
     GroupAlias,
-    /// `MOUNT/issuer/NAME`, with the fields that generate it, and optionally `default` and `signedBy` (`MOUNT/NAME`).
+    /// A PKI issuer, at `MOUNT/issuer/NAME`, with the fields that generate it, and optionally `default` and `signedBy`
+    /// (`MOUNT/NAME`).
     Issuer,
     /// Any other path.
     Path,
@@ -114,16 +117,16 @@ impl Kind {
 /// One object in the server.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Item {
-    /// Its path.
+    /// The item's namespace and API path.
     pub address: Address,
-    /// Its kind.
+    /// The kind of object that the path represents.
     pub kind: Kind,
     /// The declared fields. Strings may contain [references](crate::reference).
     pub fields: Fields,
-    /// Where it is declared.
+    /// The position of the item's declaration.
     #[serde(skip)]
     pub origin: Origin,
-    /// Where each field is declared. A tuning field is listed as `config.NAME`.
+    /// The position of each field's declaration. A tuning field is listed as `config.NAME`.
     #[serde(skip)]
     pub field_origins: BTreeMap<String, Origin>,
 }
@@ -153,7 +156,7 @@ impl Item {
         }
     }
 
-    /// Returns where a field is declared, or else the item.
+    /// Returns the position of a field's declaration, falling back to the item's.
     pub fn origin_of(&self, field: &str) -> &Origin {
         self.field_origins.get(field).unwrap_or(&self.origin)
     }
@@ -166,7 +169,7 @@ impl PartialEq for Item {
     }
 }
 
-/// A statement about one capability on every path that matches a pattern.
+/// An assertion about one capability on every path that matches a pattern.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccessTest {
     /// The namespace of the pattern and the principals.
@@ -176,9 +179,9 @@ pub struct AccessTest {
     pub capability: String,
     /// The path pattern, as in a policy.
     pub pattern: String,
-    /// Who has the capability.
+    /// The principals expected to have or lack the capability.
     pub expect: Expectation,
-    /// Where it is declared.
+    /// The position of the test's declaration.
     #[serde(skip)]
     pub origin: Origin,
 }
@@ -191,7 +194,7 @@ impl PartialEq for AccessTest {
     }
 }
 
-/// Who has a capability. A principal is the path of a role or user, `group/NAME` or `entity/NAME`.
+/// The expected holders of a capability. A principal is the path of a role or user, `group/NAME` or `entity/NAME`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Expectation {

@@ -119,7 +119,7 @@ pub(crate) fn nest(flat: Fields) -> Fields {
     fields
 }
 
-/// Returns the entries of a JSON object; nothing for any other value.
+/// Returns the entries of a JSON object, or an empty map for any other value.
 pub(crate) fn to_fields(value: Value) -> Fields {
     match value {
         Value::Object(fields) => fields.into_iter().collect(),

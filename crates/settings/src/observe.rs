@@ -14,10 +14,10 @@ use crate::{Address, Fields, Item, Kind, SettingsError};
 
 pub(crate) use references::referents;
 
-/// From this number of policies, one list of all is cheaper than a read of each.
+/// The policy count at which one list request is cheaper than individual reads.
 const LIST_POLICIES_FROM: usize = 8;
 
-/// What the server has.
+/// The observed state of the server.
 #[derive(Default)]
 pub(crate) struct Live {
     /// The existing mounts, and the declared ones that do not exist yet.

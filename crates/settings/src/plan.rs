@@ -19,18 +19,18 @@ use crate::{Diagnostics, DriftMode, Item, Secrets, Settings, SettingsError, Summ
 pub use describe::preview;
 pub(crate) use prune::parents;
 
-/// How settings are applied.
+/// The options for applying settings.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Options {
     /// Whether the cluster is a rehearsal copy, which must not contact other systems.
     pub rehearsal: bool,
-    /// Whether earlier settings are being restored. What cannot be changed back is then left as it is.
+    /// Whether earlier settings are being restored. Irreversible changes are then left in place.
     pub rollback: bool,
 }
 
-/// What applying settings would do, and the state from which that was derived.
+/// The changes needed to apply settings, and the state from which they were derived.
 pub struct Plan {
-    /// The description for people and for `--output json`.
+    /// The plan's summary, for display and for `--output json`.
     pub summary: Summary,
     pub(crate) steps: Vec<Step>,
     /// The settings, if they have access tests that the server should confirm.
@@ -79,7 +79,7 @@ impl From<Summary> for Plan {
 /// The work for one item.
 #[derive(Debug, Clone)]
 pub(crate) struct Step {
-    /// The item as it is declared or, if it is not, as it was.
+    /// The declared item, or its last applied form if it is no longer declared.
     pub(crate) item: Item,
     pub(crate) class: Class,
     pub(crate) operation: StepKind,
@@ -87,7 +87,7 @@ pub(crate) struct Step {
     pub(crate) changed: BTreeSet<String>,
     /// The fields that were changed outside Vaultyard.
     pub(crate) drifted: BTreeSet<String>,
-    /// Whether the item was ours, and has been deleted outside Vaultyard.
+    /// Whether the item was managed by Vaultyard and was deleted externally.
     pub(crate) is_lost: bool,
 }
 
@@ -109,20 +109,20 @@ pub(crate) enum StepKind {
     Forget,
 }
 
-/// Checks what needs no server: paths and field names of built-in backends, and the access tests.
+/// Runs the offline checks: paths and field names of built-in backends, and the access tests.
 ///
 /// # Errors
-/// All errors.
+/// Returns every error found.
 pub fn check(settings: &Settings) -> Result<(), Diagnostics> {
     let (schemas, mounts) = (Schemas::default(), Mounts::declared(&settings.items));
     let errors = settings.items.iter().flat_map(|item| schemas.validate(item, &mounts));
     Diagnostics::check(errors.chain(access::test(settings)).collect())
 }
 
-/// Returns what applying the settings would do.
+/// Computes the changes needed to apply the settings.
 ///
 /// # Errors
-/// The cluster cannot be read, an access test fails, or the server would refuse or ignore a change.
+/// Fails if the cluster cannot be read, an access test fails, or the server would reject or ignore a change.
 pub async fn plan(
     api: &dyn Api,
     settings: &Settings,

@@ -30,7 +30,7 @@ const VOLATILE: [&str; 5] = ["id", "name", "version", "cas", "expiration"];
 pub(crate) struct Receipt {
     /// The item as it was declared.
     pub(crate) item: Item,
-    /// Whether the write was only announced, and may or may not have happened.
+    /// Whether the write is pending, and so may or may not have been executed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) pending: bool,
     /// The accessor of the item's mount. A mount that was created again has another one.
@@ -95,7 +95,7 @@ impl Receipt {
     }
 }
 
-/// Returns whether a value that the server returned must be neither stored nor shown.
+/// Returns whether a returned value is sensitive, and must not be stored or displayed.
 pub(crate) fn is_sensitive(item: &Item, class: Class, field: &str, value: &Value) -> bool {
     class == Class::Data
         || item.fields.get(field).is_some_and(has_secret)
@@ -103,7 +103,7 @@ pub(crate) fn is_sensitive(item: &Item, class: Class, field: &str, value: &Value
         || is_literal_secret(field, value)
 }
 
-/// The key of a cluster's hashes.
+/// A cluster's key for hashing sensitive values.
 pub(crate) struct Key(hmac::Key);
 
 impl Key {

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-/// A value that only the server or the secret store knows.
+/// A reference that is resolved from the server or the secret store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reference<'a> {
     /// `$(secret NAME)`: a secret that the cluster's document lists.
@@ -38,7 +38,7 @@ pub fn escape(text: &str) -> String {
 /// Replaces the references in a string, and removes the escapes.
 ///
 /// # Errors
-/// The first error of `resolve`.
+/// Returns the first error from `resolve`.
 pub fn substitute<'a, E>(
     text: &'a str,
     resolve: &mut impl FnMut(Reference<'a>) -> Result<String, E>,
@@ -65,7 +65,7 @@ pub fn substitute<'a, E>(
 /// Replaces the references in all strings of a value.
 ///
 /// # Errors
-/// The first error of `resolve`.
+/// Returns the first error from `resolve`.
 pub fn resolve<'a, E>(
     value: &'a Value,
     with: &mut impl FnMut(Reference<'a>) -> Result<String, E>,

@@ -22,13 +22,13 @@ pub(crate) struct Schema(pub(crate) BTreeMap<String, Endpoint>);
 /// A writable path.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Endpoint {
-    /// Whether it can be read too.
+    /// Whether the path is also readable.
     pub(crate) is_readable: bool,
     /// The fields, each with the value that resets it.
     pub(crate) fields: Fields,
     /// The name of its request in the OpenAPI document.
     request: Option<String>,
-    /// The fields that should no longer be used.
+    /// The deprecated fields.
     pub(crate) deprecated: Vec<String>,
 }
 
@@ -140,7 +140,7 @@ impl Schemas {
         self.live.get(backend).or_else(|| catalog::get(backend)).filter(|it| !it.0.is_empty())
     }
 
-    /// Returns the fields that an item accepts, each with the value that resets it; nothing if they are unknown.
+    /// Returns the fields that an item accepts, each with its reset value. Empty if the schema is unknown.
     pub(crate) fn fields(&self, item: &Item, mounts: &Mounts) -> Fields {
         let found = mounts.find(&item.address).and_then(|(_, mount, rest)| {
             let mut fields =
@@ -151,7 +151,7 @@ impl Schemas {
         found.unwrap_or_default()
     }
 
-    /// Returns the fields of an item that should no longer be used.
+    /// Returns an item's deprecated fields.
     pub(crate) fn deprecated(&self, item: &Item, mounts: &Mounts) -> &[String] {
         let found = mounts
             .find(&item.address)

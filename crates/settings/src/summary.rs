@@ -8,19 +8,19 @@ use similar::TextDiff;
 
 use crate::access::AccessChange;
 
-/// What applying settings would do.
+/// A summary of the changes in a plan.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Summary {
     /// The items that change.
     pub changes: Vec<Change>,
-    /// Who gains and loses access.
+    /// The changes in effective access.
     pub access: Vec<AccessChange>,
     /// The number of items that exist as declared, and are managed from now on.
     pub adopted: usize,
-    /// The undeclared items that stay because they hold data, by their names in `remove`.
+    /// The undeclared items that are retained because they hold data, named as in `remove`.
     pub kept: Vec<String>,
-    /// Anything else that needs attention.
+    /// Non-blocking warnings.
     pub warnings: Vec<String>,
 }
 
@@ -29,7 +29,7 @@ pub struct Summary {
 pub struct Change {
     /// The API path, prefixed with the namespace.
     pub path: String,
-    /// What happens to it.
+    /// The action applied to the item.
     pub action: Action,
     /// The fields that change.
     pub fields: Vec<FieldChange>,
@@ -43,15 +43,15 @@ pub struct Change {
     pub irreversible: Option<String>,
 }
 
-/// What happens to an item.
+/// The action that a plan applies to an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Action {
-    /// It is created.
+    /// The item is created.
     Create,
-    /// It is changed in place.
+    /// The item is updated in place.
     Update,
-    /// It is deleted.
+    /// The item is deleted.
     Delete,
     /// A one-time action runs.
     Run,

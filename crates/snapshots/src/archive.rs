@@ -20,7 +20,7 @@ const STATE: &str = "state.bin";
 const SUMS: &str = "SHA256SUMS";
 /// The checksums encrypted by the cluster's seal. Only a server can decrypt them.
 const SEALED: &str = "SHA256SUMS.sealed";
-/// The size limit for the small members, in bytes. Real ones have a few hundred.
+/// The maximum size of the metadata and checksum members, in bytes.
 const SMALL: u64 = 1 << 20;
 
 /// An archive's metadata.
@@ -56,7 +56,7 @@ pub enum ArchiveError {
 /// Reads a whole archive and verifies its checksums. Only the small members are held in memory.
 ///
 /// # Errors
-/// [`ArchiveError`].
+/// [`ArchiveError`] if the archive is truncated, malformed or does not match its checksums.
 pub fn check(archive: impl Read) -> Result<Meta, ArchiveError> {
     let mut parts = tar::Archive::new(GzDecoder::new(archive));
     let (mut digests, mut meta, mut sums) = (BTreeMap::new(), None, None);

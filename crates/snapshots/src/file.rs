@@ -58,7 +58,7 @@ fn is_false(value: &bool) -> bool {
     !value
 }
 
-/// The first line.
+/// The JSON header line of a snapshot file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Line {
@@ -142,7 +142,7 @@ pub struct Opened<R> {
 /// Reads the header.
 ///
 /// # Errors
-/// [`FileError`].
+/// [`FileError`] if the file cannot be read, is not a snapshot, or has a newer format.
 pub fn open<R: BufRead>(mut file: R) -> Result<Opened<R>, FileError> {
     let mut text = Vec::new();
     (&mut file)
@@ -171,7 +171,7 @@ impl<R: Read> Opened<R> {
     /// Decrypts the key, which authenticates the header.
     ///
     /// # Errors
-    /// [`FileError::KeyStorage`].
+    /// [`FileError::KeyStorage`] if the key cannot be decrypted.
     pub async fn unlock(self, encryption: &dyn KeyEncryption) -> Result<Unlocked<R>, FileError> {
         let Line { header, key_id, wrapped_key, .. } = self.line;
         let wrapped = WrappedKey { key_id, bytes: wrapped_key };
@@ -180,7 +180,7 @@ impl<R: Read> Opened<R> {
     }
 }
 
-/// A snapshot whose key is known.
+/// A snapshot whose key has been decrypted.
 pub struct Unlocked<R> {
     key: Secret,
     body: R,
@@ -190,7 +190,7 @@ impl<R: Read> Unlocked<R> {
     /// Returns a reader of the decrypted archive. Reading fails if the file was modified.
     ///
     /// # Errors
-    /// [`FileError::Changed`]
+    /// [`FileError::Changed`] if the file was modified.
     pub fn archive(self) -> Result<impl Read, FileError> {
         let mut identity = scrypt::Identity::new(passphrase(&self.key));
         identity.set_max_work_factor(WORK_FACTOR);

@@ -51,7 +51,7 @@ impl fmt::Display for Name {
 /// A stored snapshot.
 #[derive(Debug)]
 pub struct StoredSnapshot {
-    /// Its name.
+    /// The snapshot's name.
     pub name: Name,
     /// Its size, in bytes.
     pub bytes: u64,
@@ -83,7 +83,7 @@ impl Folder {
     /// Creates the file for a new snapshot.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the directory or the file cannot be created.
     pub fn begin(&self, name: &Name, now: Timestamp) -> io::Result<Unnamed> {
         durable::make_private_folder(&self.path)?;
         self.tidy(now)?;
@@ -93,7 +93,7 @@ impl Folder {
     /// Lists the snapshots, oldest first. Other files are ignored.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the directory cannot be read.
     pub fn list(&self) -> io::Result<Vec<StoredSnapshot>> {
         let mut all = Vec::new();
         for entry in durable::absent(std::fs::read_dir(&self.path))?.into_iter().flatten() {
@@ -130,7 +130,7 @@ impl Folder {
     /// Removes a snapshot and the record of its restore test.
     ///
     /// # Errors
-    /// An I/O error. The call can be repeated.
+    /// Fails on an I/O error. The call can be repeated.
     pub fn remove(&self, name: &Name) -> io::Result<()> {
         durable::remove(&self.file(name))?;
         durable::remove(&self.proof(name))
@@ -139,7 +139,7 @@ impl Folder {
     /// Records that a snapshot passed a restore test.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the record cannot be written.
     pub fn record_verified(&self, name: &Name, at: Timestamp) -> io::Result<()> {
         durable::replace(&self.proof(name), format!("{at}\n").as_bytes(), durable::PRIVATE)
     }

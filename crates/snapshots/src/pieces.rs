@@ -45,7 +45,7 @@ impl Pieces for OfFile {
     }
 }
 
-/// A short text.
+/// A short string that is uploaded as one chunk.
 pub(crate) struct OfText(Option<String>);
 
 impl OfText {

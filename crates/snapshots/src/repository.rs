@@ -32,20 +32,20 @@ const VERIFIED_MARKER: &str = ".proven.";
 /// Why snapshot storage cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum RepositoryError {
-    /// The local directory failed.
+    /// An operation on the local directory failed.
     #[error("{folder}: {}", chain(.source))]
     Folder {
         /// Its path.
         folder: String,
-        /// The cause.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The remote store failed.
+    /// An operation on the remote store failed.
     #[error("{place}: {why}")]
     Elsewhere {
         /// Its location.
         place: String,
-        /// The cause.
+        /// The underlying error.
         why: KeyStorageError,
     },
 }
@@ -73,7 +73,7 @@ impl SnapshotRepository {
         Self { tenancy: Some(tenancy), ..self }
     }
 
-    /// Lets `check` refuse a change if another cluster owns the remote store.
+    /// Runs `check`, which can reject the change, if another cluster owns the remote store.
     async fn permit(
         &self,
         elsewhere: &dyn SnapshotStore,
@@ -113,7 +113,7 @@ impl SnapshotRepository {
     /// taken there. The local file is removed even if the upload fails.
     ///
     /// # Errors
-    /// [`RepositoryError`].
+    /// [`RepositoryError`] if the local file cannot be read or the upload fails.
     pub(crate) async fn keep(&self, name: &Name) -> Result<bool, RepositoryError> {
         // Count the change last: a listing during the upload sees the local file, and must be refreshed afterwards.
         let _after = Counted(&self.changes);
@@ -142,7 +142,7 @@ impl SnapshotRepository {
     /// Lists the snapshots in the local directory, oldest first.
     ///
     /// # Errors
-    /// [`RepositoryError`].
+    /// [`RepositoryError`] if the directory cannot be read.
     pub fn in_folder(&self) -> Result<Vec<StoredSnapshot>, RepositoryError> {
         self.folder.list().map_err(|error| self.directory_error(error))
     }
@@ -150,7 +150,7 @@ impl SnapshotRepository {
     /// Lists all snapshots, oldest first.
     ///
     /// # Errors
-    /// [`RepositoryError`].
+    /// [`RepositoryError`] if the directory or the remote store cannot be read.
     pub async fn list(&self) -> Result<Vec<StoredSnapshot>, RepositoryError> {
         let mut all = self.in_folder()?;
         if let Some(elsewhere) = &self.elsewhere {
@@ -232,7 +232,7 @@ impl SnapshotRepository {
     /// file in the local directory, which needs enough free space.
     ///
     /// # Errors
-    /// [`RepositoryError`].
+    /// [`RepositoryError`] if the snapshot cannot be read or downloaded.
     pub async fn read(&self, name: &Name) -> Result<Option<BufReader<File>>, RepositoryError> {
         let here = self.folder.open(name).map_err(|error| self.directory_error(error))?;
         match (here, &self.elsewhere) {
@@ -300,7 +300,7 @@ impl SnapshotRepository {
     /// Records that a snapshot passed a restore test.
     ///
     /// # Errors
-    /// [`RepositoryError`].
+    /// [`RepositoryError`] if the record cannot be written.
     pub async fn record_verified(&self, name: &Name, at: Timestamp) -> Result<(), RepositoryError> {
         let _after = Counted(&self.changes);
         let here = self.folder.open(name).map_err(|error| self.directory_error(error))?;

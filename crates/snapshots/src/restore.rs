@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 
 use crate::file::Unlocked;
 
-/// How much is decrypted at once, in bytes.
+/// The size of each decrypted chunk, in bytes.
 const PIECE: usize = 64 * 1024;
 
 /// Decrypts the archive and sends it to the channel in chunks. A decryption failure is sent as an error, and the

@@ -19,9 +19,9 @@ use crate::repository::{RepositoryError, SnapshotRepository};
 /// A snapshot that was taken.
 #[derive(Debug)]
 pub struct Taken {
-    /// Its name.
+    /// The snapshot's name.
     pub name: Name,
-    /// Its header.
+    /// The snapshot's metadata.
     pub header: Header,
     /// Its raft index and term.
     pub meta: Meta,
@@ -33,17 +33,17 @@ pub enum TakeError {
     /// The request to the server failed.
     #[error("cannot get a snapshot from the leader {server}")]
     Server {
-        /// The server.
+        /// The leader that the snapshot was requested from.
         server: String,
-        /// The cause.
+        /// The underlying error.
         source: CallError,
     },
     /// The server sent an invalid archive.
     #[error("the snapshot from {server} {why}")]
     Arrived {
-        /// The server.
+        /// The server that sent the archive.
         server: String,
-        /// The problem.
+        /// Why the archive is invalid.
         why: ArchiveError,
     },
     /// The key-encryption key could not be used.
@@ -52,9 +52,9 @@ pub enum TakeError {
     /// It cannot be written.
     #[error("cannot store the snapshot in {folder}")]
     NotKept {
-        /// The directory.
+        /// The local snapshot directory.
         folder: String,
-        /// The cause.
+        /// The underlying error.
         source: io::Error,
     },
     /// It cannot be moved to the repository.
@@ -68,7 +68,7 @@ pub enum TakeError {
 /// Stores the archive that `sending` streams into `chunks`.
 ///
 /// # Errors
-/// [`TakeError`].
+/// [`TakeError`] if the snapshot cannot be received, verified, encrypted or stored.
 pub async fn take(
     header: Header,
     sending: impl Future<Output = Result<(), CallError>>,

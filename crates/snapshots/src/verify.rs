@@ -28,39 +28,39 @@ pub enum VerifyError {
     /// No snapshot has this name.
     #[error("there is no snapshot {name} in {place}")]
     Missing {
-        /// The snapshot.
+        /// The snapshot's name.
         name: Name,
-        /// The repository.
+        /// The repository's location.
         place: String,
     },
     /// It cannot be read from the repository.
     #[error("cannot read the snapshot {name} from {why}")]
     Unread {
-        /// The snapshot.
+        /// The snapshot's name.
         name: Name,
-        /// The cause.
+        /// The underlying error.
         why: RepositoryError,
     },
     /// The file is invalid or cannot be decrypted.
     #[error("the snapshot {name} {why}")]
     File {
-        /// The snapshot.
+        /// The snapshot's name.
         name: Name,
-        /// The cause.
+        /// The underlying error.
         why: FileError,
     },
     /// The archive in it is invalid.
     #[error("the snapshot {name} {why}")]
     Archive {
-        /// The snapshot.
+        /// The snapshot's name.
         name: Name,
-        /// The cause.
+        /// The underlying error.
         why: ArchiveError,
     },
     /// It belongs to another cluster.
     #[error("the snapshot {name} belongs to the cluster {found:?}, not to {expected}")]
     OtherCluster {
-        /// The snapshot.
+        /// The snapshot's name.
         name: Name,
         /// The cluster in its header.
         found: String,
@@ -73,7 +73,7 @@ pub enum VerifyError {
          restore the snapshot's keys from a backup of the store"
     )]
     OtherKeys {
-        /// The snapshot.
+        /// The snapshot's name.
         name: Name,
         /// The generation that it needs.
         found: Generation,
@@ -85,7 +85,7 @@ pub enum VerifyError {
 /// Opens a snapshot, checks that it belongs to this cluster and these keys, and decrypts its key.
 ///
 /// # Errors
-/// [`VerifyError`].
+/// [`VerifyError`] if the snapshot is missing or unreadable, or belongs to another cluster or other keys.
 pub async fn unlock(
     repository: &SnapshotRepository,
     name: &Name,
@@ -116,7 +116,7 @@ pub async fn unlock(
 /// Decrypts a whole snapshot and verifies its checksums. `keys` is the generation of the stored unseal keys.
 ///
 /// # Errors
-/// [`VerifyError`].
+/// [`VerifyError`] if the snapshot cannot be unlocked or its archive is invalid.
 pub async fn verify(
     repository: &SnapshotRepository,
     name: &Name,

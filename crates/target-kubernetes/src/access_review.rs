@@ -10,7 +10,7 @@ use crate::kind::Kind;
 /// An action that requires a permission.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Act {
-    /// `get`, `patch`, ...
+    /// The RBAC verb, such as `get` or `patch`.
     pub verb: String,
     /// The API group, or empty for the core group.
     pub group: String,
@@ -45,7 +45,7 @@ impl Api {
     /// Returns whether the caller may perform this action.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the access review request fails.
     pub async fn may(&self, act: &Act) -> Result<bool, ApiError> {
         let review = review(act);
         let call = Call {

@@ -87,7 +87,7 @@ pub enum ApplyError {
         owners(fields)
     )]
     Conflict {
-        /// The object.
+        /// The object's kind, namespace and name.
         object: String,
         /// The conflicting fields and their managers.
         fields: Vec<FieldConflict>,
@@ -98,7 +98,7 @@ pub enum ApplyError {
          or take it over with --adopt"
     )]
     Foreign {
-        /// The object.
+        /// The object's kind, namespace and name.
         object: String,
         /// The owner, according to its labels.
         whose: String,
@@ -155,7 +155,8 @@ impl Api {
     /// Applies the whole object. Fields that this manager applied before and that are missing from `body` are removed.
     ///
     /// # Errors
-    /// [`ApplyError`]. Nothing has changed, unless the API server was unreachable.
+    /// Fails on a field conflict, a different owner or an API error. Nothing has changed, unless the API server was
+    /// unreachable.
     pub async fn apply(
         &self,
         object: &Reference,
@@ -168,7 +169,7 @@ impl Api {
     /// Like [`Api::apply`], but also returns the resulting object, including other managers' fields.
     ///
     /// # Errors
-    /// See [`Api::apply`].
+    /// Fails under the same conditions as [`Api::apply`].
     pub async fn apply_and_see(
         &self,
         object: &Reference,
@@ -196,7 +197,7 @@ impl Api {
     /// and the marker of `kubectl rollout restart`.
     ///
     /// # Errors
-    /// See [`Api::apply`].
+    /// Fails under the same conditions as [`Api::apply`].
     pub async fn apply_alone(
         &self,
         object: &Reference,
@@ -245,7 +246,7 @@ impl Api {
     /// if the object does not exist or may not be read.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the API request fails for any other reason.
     pub async fn compare(
         &self,
         object: &Reference,

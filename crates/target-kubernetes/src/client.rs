@@ -42,7 +42,7 @@ pub enum ConnectError {
     /// A file cannot be read or parsed.
     #[error("cannot load the kubeconfig {}; fix it, or specify another", path.display())]
     Kubeconfig {
-        /// The file.
+        /// The path of the kubeconfig.
         path: PathBuf,
         /// The cause.
         source: Box<KubeconfigError>,
@@ -53,9 +53,9 @@ pub enum ConnectError {
         list(paths), contexts.join(", ")
     )]
     UnknownContext {
-        /// The files.
+        /// The paths of the kubeconfig files.
         paths: Vec<PathBuf>,
-        /// The context.
+        /// The requested context.
         wanted: String,
         /// The available contexts.
         contexts: Vec<String>,
@@ -66,7 +66,7 @@ pub enum ConnectError {
         list(paths), contexts.join(", ")
     )]
     NoContext {
-        /// The files.
+        /// The paths of the kubeconfig files.
         paths: Vec<PathBuf>,
         /// The available contexts.
         contexts: Vec<String>,
@@ -77,7 +77,7 @@ pub enum ConnectError {
         list(paths)
     )]
     Context {
-        /// The files.
+        /// The paths of the kubeconfig files.
         paths: Vec<PathBuf>,
         /// The cause.
         source: Box<KubeconfigError>,
@@ -130,7 +130,7 @@ impl Api {
     /// no request.
     ///
     /// # Errors
-    /// [`ConnectError`].
+    /// Fails if no kubeconfig can be loaded, or the context is missing or unusable.
     pub async fn from_kubeconfig(
         paths: &[PathBuf],
         context: Option<&str>,
@@ -164,7 +164,7 @@ impl Api {
     /// Creates an in-cluster client with the pod's service account.
     ///
     /// # Errors
-    /// [`ConnectError`].
+    /// Fails if the pod's service account credentials are missing or unusable.
     pub fn in_cluster() -> Result<Self, ConnectError> {
         let config = Config::incluster()
             .map_err(|source| ConnectError::InCluster { source: Box::new(source) })?;
@@ -174,7 +174,7 @@ impl Api {
     /// Creates an in-cluster client with another account's token.
     ///
     /// # Errors
-    /// [`ConnectError`].
+    /// Fails if the in-cluster configuration or the token is unusable.
     pub fn in_cluster_as(token: &Secret) -> Result<Self, ConnectError> {
         let mut config = Config::incluster()
             .map_err(|source| ConnectError::InCluster { source: Box::new(source) })?;
@@ -206,7 +206,7 @@ impl Api {
     /// Returns the version of the API server. This also checks the credentials.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the API server is unreachable, rejects the credentials or returns no version.
     pub async fn version(&self) -> Result<String, ApiError> {
         let call = Call {
             act: "get the API server's version".to_owned(),

@@ -13,7 +13,7 @@ use crate::reference::Reference;
 /// The number of attempts for a status update.
 const ATTEMPTS: u32 = 5;
 
-/// One `VaultCluster`.
+/// A handle to a `VaultCluster` object.
 #[derive(Clone)]
 pub struct ClusterObject {
     api: Api,
@@ -30,7 +30,7 @@ impl ClusterObject {
     /// Reads the object, or returns `None` if it does not exist.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the API request fails.
     pub async fn read(&self) -> Result<Option<Value>, ApiError> {
         self.api.get(&self.object).await
     }
@@ -43,7 +43,7 @@ impl ClusterObject {
     /// Sets an annotation; `None` removes it.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the object does not exist or cannot be patched.
     pub async fn annotate(
         &self,
         manager: &str,
@@ -57,7 +57,7 @@ impl ClusterObject {
     /// Patches the status. See [`Api::patch_status`].
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the status cannot be patched.
     pub async fn patch_status(&self, manager: &str, status: &Value) -> Result<Value, ApiError> {
         self.api.patch_status(&self.object, manager, status).await
     }
@@ -67,7 +67,7 @@ impl Api {
     /// Writes these fields of an object's status and leaves the others unchanged. `null` removes a field.
     ///
     /// # Errors
-    /// [`ApiError`], if it is permanent or persists after several attempts.
+    /// Fails on a permanent API error, or on a transient one that persists after several attempts.
     pub async fn patch_status(
         &self,
         object: &Reference,

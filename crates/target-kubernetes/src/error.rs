@@ -29,7 +29,7 @@ pub enum Reason {
         /// The underlying error.
         error: String,
     },
-    /// 401.
+    /// The credentials were rejected (401).
     #[error(
         "the API server rejected the credentials ({message}); they may have expired, so log in again"
     )]
@@ -37,7 +37,7 @@ pub enum Reason {
         /// The server's message.
         message: String,
     },
-    /// 403, from authorisation or admission.
+    /// Authorisation or admission denied the request (403).
     #[error("{message}; {refused}")]
     Forbidden {
         /// The server's message.
@@ -45,24 +45,24 @@ pub enum Reason {
         /// The check that refused the request.
         refused: Refused,
     },
-    /// 404 for the object.
+    /// The object does not exist (404).
     #[error("not found")]
     NotFound,
-    /// 404 for the object's namespace.
+    /// The object's namespace does not exist (404).
     #[error("the namespace {name} does not exist; create it, or choose another")]
     NoNamespace {
-        /// The namespace.
+        /// The name of the missing namespace.
         name: String,
     },
-    /// 404 for the kind.
+    /// The API server does not serve the kind (404).
     #[error(
         "the API server does not serve the kind {kind}; its CRD is missing or has a different version: `vaultyard up` installs it"
     )]
     UnknownKind {
-        /// Version and kind.
+        /// The API version and kind.
         kind: String,
     },
-    /// 409: the object was modified concurrently, or another manager owns some of its fields.
+    /// The object was modified concurrently, or another manager owns some of its fields (409).
     #[error("{message}; it was modified concurrently")]
     Conflict {
         /// The server's message.
@@ -70,28 +70,28 @@ pub enum Reason {
         /// The conflicting fields and their managers, if any.
         fields: Vec<FieldConflict>,
     },
-    /// 410: a watch or list resumed from a resource version that has expired.
+    /// A watch or list resumed from an expired resource version (410).
     #[error("the resource version has expired; it must be listed again")]
     Expired,
-    /// 400, 413, 415 and 422: the request is invalid.
+    /// The request is invalid (400, 413, 415 or 422).
     #[error("the API server rejected it as invalid: {message}")]
     Invalid {
         /// The server's message, which names the fields.
         message: String,
     },
-    /// 429.
+    /// The request was rate-limited (429).
     #[error("the API server is overloaded; retry in {} s", retry_after.as_secs())]
     TooMany {
         /// The requested delay.
         retry_after: Duration,
     },
-    /// 429 for an eviction: too few other pods are ready.
+    /// A PodDisruptionBudget blocks the eviction (429).
     #[error("{message}; it can be evicted once more of the other pods are ready")]
     Budget {
         /// Which PodDisruptionBudget blocks the eviction, and why.
         message: String,
     },
-    /// 5xx.
+    /// The API server failed (5xx).
     #[error("the API server failed ({code}): {message}; this may be temporary")]
     Server {
         /// The status code.
@@ -106,7 +106,7 @@ pub enum Reason {
         "the response is not from a Kubernetes API server ({what}); check the address in the kubeconfig"
     )]
     Strange {
-        /// What is wrong with it.
+        /// The reason why the response is invalid.
         what: String,
     },
 }
@@ -166,7 +166,7 @@ impl Refused {
 pub struct FieldConflict {
     /// The field manager that owns it.
     pub manager: String,
-    /// The field: `.spec.replicas`.
+    /// The field path, such as `.spec.replicas`.
     pub field: String,
 }
 

@@ -3,9 +3,9 @@
 /// A kind of object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Kind {
-    /// `apiVersion`.
+    /// The `apiVersion` of the kind.
     pub api_version: &'static str,
-    /// `kind`.
+    /// The name of the kind.
     pub kind: &'static str,
     /// The resource name in API paths.
     pub plural: &'static str,

@@ -16,7 +16,7 @@ impl Api {
     /// Streams the last `tail` lines of a container's log. With `follow`, continues until the container exits.
     ///
     /// # Errors
-    /// [`ApiError`], including when the container has not started yet.
+    /// Fails if the log cannot be read, for example because the container has not started yet.
     pub async fn log(
         &self,
         pod: &Reference,

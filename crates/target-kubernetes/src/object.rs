@@ -9,7 +9,7 @@ use crate::error::ApiError;
 use crate::kind::Kind;
 use crate::reference::Reference;
 
-/// RFC 7396.
+/// The media type of a JSON merge patch (RFC 7396).
 const MERGE_PATCH: &str = "application/merge-patch+json";
 /// The media type for server-side apply. JSON is valid YAML.
 const APPLY_PATCH: &str = "application/apply-patch+yaml";
@@ -55,7 +55,7 @@ impl Api {
     /// Reads the object, or returns `None` if it does not exist.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the API request fails.
     pub async fn get(&self, object: &Reference) -> Result<Option<Value>, ApiError> {
         match self.call(call("read", object, Method::GET, "", None)).await {
             Ok(answer) => Ok(Some(answer.body)),
@@ -68,7 +68,7 @@ impl Api {
     /// `fieldSelector`.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the API request fails.
     pub async fn list(
         &self,
         kind: Kind,
@@ -92,7 +92,7 @@ impl Api {
     /// Lists the events about an object. Kubernetes retains them for an hour.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the events cannot be listed.
     pub async fn events_about(&self, object: &Reference) -> Result<Vec<Value>, ApiError> {
         let selector = format!(
             "involvedObject.kind={},involvedObject.name={}",
@@ -106,7 +106,7 @@ impl Api {
     /// existed.
     ///
     /// # Errors
-    /// [`ApiError`], which is a conflict if another object has taken its name.
+    /// Fails if the API request fails. The error is a conflict if the object has a different UID.
     pub async fn delete(&self, object: &Reference, uid: &str) -> Result<bool, ApiError> {
         self.delete_and(object, uid, "Background").await
     }
@@ -114,7 +114,7 @@ impl Api {
     /// Deletes the object but orphans its dependents, so that a replacement with a matching selector adopts them.
     ///
     /// # Errors
-    /// See [`delete`](Self::delete).
+    /// Fails under the same conditions as [`delete`](Self::delete).
     pub async fn delete_alone(&self, object: &Reference, uid: &str) -> Result<bool, ApiError> {
         self.delete_and(object, uid, "Orphan").await
     }
@@ -139,7 +139,7 @@ impl Api {
     /// Updates an existing object that is otherwise managed elsewhere, with a merge patch (RFC 7396).
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the object does not exist or cannot be patched.
     pub async fn change(
         &self,
         object: &Reference,

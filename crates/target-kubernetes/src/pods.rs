@@ -28,14 +28,14 @@ pub enum Waits {
     Deleted,
     /// The node evicted it or was shut down.
     Evicted {
-        /// The reason.
+        /// The node's reason for terminating the pod.
         message: String,
     },
     /// It is unschedulable, for these reasons.
     NoNode(Vec<NoRoom>),
     /// An image cannot be pulled.
     Image {
-        /// The image.
+        /// The image reference.
         image: String,
         /// The message of the registry or the node.
         message: String,
@@ -44,7 +44,7 @@ pub enum Waits {
     Missing {
         /// `Secret` or `ConfigMap`.
         kind: &'static str,
-        /// Its name.
+        /// The name of the missing object.
         name: String,
     },
     /// A volume cannot be mounted.
@@ -54,14 +54,14 @@ pub enum Waits {
     },
     /// A container cannot be started.
     NotStarted {
-        /// The container.
+        /// The container name.
         container: String,
         /// The node's message.
         message: String,
     },
     /// A container is in a crash loop.
     Crashes {
-        /// The container.
+        /// The container name.
         container: String,
         /// How it last exited.
         end: String,
@@ -72,7 +72,7 @@ pub enum Waits {
     Starting,
     /// A container is running but not ready.
     NotReady {
-        /// The container.
+        /// The container name.
         container: String,
     },
 }

@@ -25,7 +25,7 @@ impl Api {
     /// Connects to a port of a pod. If nothing listens there, the first read returns end-of-file.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the port forward cannot be established.
     pub async fn connect(&self, pod: &Reference, port: u16) -> Result<PodConnection, ApiError> {
         let act = format!("connect to port {port} of {pod}");
         let pods: kube::Api<Pod> =

@@ -6,7 +6,7 @@ use vaultyard_render::kubernetes::Object;
 
 use crate::kind::Kind;
 
-/// One object, by kind, namespace and name.
+/// A reference to an object by kind, namespace and name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reference {
     kind: Kind,
@@ -33,7 +33,7 @@ impl Reference {
     /// Creates a reference from an API version, kind, namespace and name.
     ///
     /// # Errors
-    /// [`UnknownKind`], including when `namespace` does not match the kind's scope.
+    /// Fails if the kind is unknown, or `namespace` does not match its scope.
     pub fn find(
         api_version: &str,
         kind: &str,

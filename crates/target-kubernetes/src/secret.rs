@@ -20,7 +20,7 @@ pub type Data = BTreeMap<String, Zeroizing<Vec<u8>>>;
 /// A Secret to create.
 pub(crate) struct New<'a> {
     pub(crate) labels: &'a BTreeMap<String, String>,
-    /// `type`: `Opaque`, `kubernetes.io/tls`.
+    /// The Secret's `type`, such as `Opaque` or `kubernetes.io/tls`.
     pub(crate) kind: &'a str,
     pub(crate) immutable: bool,
     pub(crate) data: &'a Data,
@@ -56,7 +56,7 @@ impl Api {
     /// Returns the entry names of a Secret, or `None` if it does not exist.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the Secret cannot be read.
     pub async fn secret_entries(
         &self,
         object: &Reference,
@@ -68,7 +68,7 @@ impl Api {
     /// Returns the value of an entry of a Secret, or `None` if either does not exist.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the Secret cannot be read.
     pub async fn secret_value(
         &self,
         object: &Reference,
@@ -81,7 +81,7 @@ impl Api {
     /// Returns the PEM certificates in a Secret by entry name, without private keys, or `None` if it does not exist.
     ///
     /// # Errors
-    /// [`ApiError`].
+    /// Fails if the Secret cannot be read.
     pub async fn certificates(
         &self,
         object: &Reference,

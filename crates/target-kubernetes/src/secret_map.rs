@@ -40,7 +40,7 @@ pub enum SecretMapError {
         "{object} already exists and belongs to {whose}; choose another name or namespace for the cluster"
     )]
     Foreign {
-        /// The Secret.
+        /// The Secret's namespace and name.
         object: String,
         /// The owner, according to its labels.
         whose: String,
@@ -48,7 +48,7 @@ pub enum SecretMapError {
     /// The Secret has changed since it was read. The caller must read it again.
     #[error("{object} was modified concurrently")]
     Changed {
-        /// The Secret.
+        /// The Secret's namespace and name.
         object: String,
     },
     /// The operating system's random number generator failed.
@@ -81,7 +81,7 @@ impl SecretMap {
     /// Reads the Secret, or returns `None` if it does not exist.
     ///
     /// # Errors
-    /// [`SecretMapError`].
+    /// Fails if the Secret cannot be read or has another owner.
     pub async fn read(&self) -> Result<Option<Contents>, SecretMapError> {
         let Some(secret) = self.api.get(&self.object).await? else { return Ok(None) };
         let cluster = self.labels.get(INSTANCE).map(String::as_str).unwrap_or_default();
@@ -94,7 +94,7 @@ impl SecretMap {
     /// Reads one value as text.
     ///
     /// # Errors
-    /// [`SecretMapError`].
+    /// Fails if the Secret cannot be read.
     pub async fn entry(&self, name: &str) -> Result<Option<String>, SecretMapError> {
         let kept = self.read().await?;
         let value = kept.and_then(|mut kept| kept.data.remove(name));
@@ -105,7 +105,7 @@ impl SecretMap {
     /// Returns the new contents.
     ///
     /// # Errors
-    /// [`SecretMapError`].
+    /// Fails if the Secret was modified concurrently, has another owner or cannot be written.
     pub async fn write(
         &self,
         before: Option<&Contents>,

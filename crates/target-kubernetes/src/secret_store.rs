@@ -21,7 +21,7 @@ use crate::secret::{Data, New, new_manager, take_data};
 const OBJECT: &str = "object";
 /// The key of a probe's id.
 const PROBE: &str = "probe";
-/// Objects are never replaced, so each has one version.
+/// The version of every object. Objects are never replaced.
 const VERSION: u64 = 1;
 
 /// A key store backed by Secrets.

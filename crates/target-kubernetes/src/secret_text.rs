@@ -34,13 +34,13 @@ pub enum TextError {
         "{object} has no entry {TEXT}; restore it from a backup. Vaultyard never generates a replacement"
     )]
     Damaged {
-        /// The Secret.
+        /// The Secret's namespace and name.
         object: String,
     },
     /// The Secret was missing right after it was created.
     #[error("{object} was deleted immediately after it was created; find out what deleted it")]
     Vanished {
-        /// The Secret.
+        /// The Secret's namespace and name.
         object: String,
     },
     /// The text could not be generated.
@@ -88,7 +88,7 @@ impl SecretText {
     /// Reads the text, or returns `None` if the Secret does not exist.
     ///
     /// # Errors
-    /// [`TextError`].
+    /// Fails if the Secret cannot be read or lacks the text entry.
     pub async fn text(&self) -> Result<Option<Zeroizing<Vec<u8>>>, TextError> {
         let Some(mut secret) = self.api.get(&self.object).await? else { return Ok(None) };
         match take_data(&mut secret).remove(TEXT) {
@@ -101,7 +101,7 @@ impl SecretText {
     /// must ensure that a new text does not replace a lost one.
     ///
     /// # Errors
-    /// [`TextError`].
+    /// Fails if the text cannot be generated, or the Secret cannot be read or created or lacks the text entry.
     pub async fn open_or_create(
         &self,
         text: impl FnOnce() -> Result<Zeroizing<String>, String>,

@@ -29,7 +29,7 @@ impl Api {
     /// `audience` accepts it, which defaults to the API server.
     ///
     /// # Errors
-    /// [`ApiError`]; [`Reason::NotFound`] if the account does not exist.
+    /// Fails if the request fails, with [`Reason::NotFound`] if the account does not exist.
     pub async fn request_token(
         &self,
         namespace: &str,

@@ -18,7 +18,7 @@ pub enum Unavailable {
     /// It is in use.
     #[error("{address} ({transport}), needed for {purpose}, is in use{}", shown(holder.as_ref()))]
     InUse {
-        /// The address.
+        /// The unavailable address.
         address: SocketAddr,
         /// TCP or UDP.
         transport: Transport,
@@ -30,13 +30,13 @@ pub enum Unavailable {
     /// The machine does not have it, or binding it is not permitted.
     #[error("cannot bind {address} ({transport}), needed for {purpose}")]
     Refused {
-        /// The address.
+        /// The unavailable address.
         address: SocketAddr,
         /// TCP or UDP.
         transport: Transport,
         /// The component that needs it.
         purpose: String,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
 }
@@ -110,7 +110,7 @@ const TRIES: usize = 32;
 /// The block is not reserved, so servers should be started soon.
 ///
 /// # Errors
-/// [`NoBlock`]
+/// [`NoBlock`] if no free block is found, the layout does not fit, or the random source fails.
 pub fn free_block(cluster: &Cluster, random: &dyn Random) -> Result<Ipv4Addr, NoBlock> {
     let mut last = None;
     for _ in 0..TRIES {
@@ -129,8 +129,8 @@ pub fn free_block(cluster: &Cluster, random: &dyn Random) -> Result<Ipv4Addr, No
     }
 }
 
-/// Blocks are sixteen addresses long and begin at 16, 32, ... 224, so that they never overlap and
-/// never touch .0 or .255.
+/// Maps random bytes to a block of 16 addresses that starts at .16, .32, ... .224. Blocks never overlap and never
+/// include .0 or .255.
 fn block([second, third, fourth]: [u8; 3]) -> Ipv4Addr {
     Ipv4Addr::new(127, 32 + second % 223, third, 16 * (1 + fourth % 14))
 }

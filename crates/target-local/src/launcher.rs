@@ -39,7 +39,7 @@ pub struct LocalLauncher {
     inherited: Mutex<BTreeMap<ServerName, Process>>,
     /// The servers already recorded as having run their current release.
     noted: Mutex<BTreeSet<ServerName>>,
-    /// Held from reading a server's record until writing it.
+    /// The lock that serialises read-modify-write updates of server records.
     records: Arc<Mutex<()>>,
     paths: Paths,
     spawner: Spawner,
@@ -124,7 +124,7 @@ impl LocalLauncher {
     /// Returns the declared version, and the servers that were last started with a different release.
     ///
     /// # Errors
-    /// [`ReleaseError`]
+    /// [`ReleaseError`] if a server's record cannot be read.
     pub fn rollout_state(&self) -> Result<(Version, OtherThanDeclared), ReleaseError> {
         let declared = lock(&self.declared);
         let mut all = BTreeMap::new();
@@ -201,7 +201,7 @@ impl LocalLauncher {
     /// Records that this server was seen unsealed with its current release.
     ///
     /// # Errors
-    /// [`ReleaseError`]
+    /// [`ReleaseError`] if the server's record cannot be read or written.
     pub fn note_ran(&self, server: &ServerName) -> Result<(), ReleaseError> {
         if lock(&self.noted).contains(server) {
             return Ok(());

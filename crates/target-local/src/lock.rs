@@ -30,7 +30,7 @@ pub enum LockError {
     Unusable {
         /// The lock file.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
 }
@@ -43,7 +43,7 @@ impl Lock {
     /// Takes the lock at `path` without waiting, and writes this process's id to it.
     ///
     /// # Errors
-    /// [`LockError`]
+    /// [`LockError`] if another process holds the lock or the lock file cannot be used.
     pub fn take(path: &Path) -> Result<Self, LockError> {
         let unusable = |source| LockError::Unusable { path: path.to_owned(), source };
         let mut file = OpenOptions::new()

@@ -112,15 +112,15 @@ pub enum StartError {
     Log {
         /// The log.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The binary cannot be executed.
     #[error("cannot execute {}", program.display())]
     Execute {
-        /// The binary.
+        /// The path of the binary.
         program: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The process cannot be watched. If it was just started, it has been killed.
@@ -128,7 +128,7 @@ pub enum StartError {
     Watch {
         /// Its process id.
         pid: u32,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
 }

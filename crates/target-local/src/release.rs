@@ -18,7 +18,7 @@ pub struct Release {
     pub version: Version,
     /// The path of the binary.
     pub program: PathBuf,
-    /// Its configuration: JSON.
+    /// The server configuration, as JSON.
     pub configuration: String,
     /// Its environment variables.
     pub environment: BTreeMap<String, String>,
@@ -30,9 +30,9 @@ pub enum ReleaseError {
     /// A file system operation failed.
     #[error("cannot use {}", path.display())]
     Unusable {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The record cannot be parsed.
@@ -42,9 +42,9 @@ pub enum ReleaseError {
         path.display()
     )]
     Damaged {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The parse error.
         why: String,
     },
 }
@@ -52,7 +52,7 @@ pub enum ReleaseError {
 /// The release that a server was last started with, including configuration reloaded since.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// The release.
+    /// The server's binary and configuration.
     pub release: Release,
     /// Whether the server was seen unsealed with this release.
     pub ran: bool,
@@ -76,7 +76,7 @@ impl Record {
     /// Reads the record at this path, if there is one.
     ///
     /// # Errors
-    /// [`ReleaseError`]
+    /// [`ReleaseError`] if the file cannot be read or parsed.
     pub fn read(path: &Path) -> Result<Option<Self>, ReleaseError> {
         let bytes = durable::read(path).map_err(|source| unusable(path, source))?;
         let damaged = |why: String| ReleaseError::Damaged { path: path.to_owned(), why };
@@ -108,7 +108,7 @@ impl Record {
     /// Writes the record unless it is unchanged, so that a full disk does not prevent a restart.
     ///
     /// # Errors
-    /// [`ReleaseError::Unusable`]
+    /// [`ReleaseError::Unusable`] if the file cannot be written.
     pub fn keep(&self, path: &Path) -> Result<(), ReleaseError> {
         let written = ReleaseFile {
             version: self.release.version.to_string(),

@@ -16,11 +16,11 @@ const PUBLIC: u32 = 0o644;
 
 /// A server's certificate and key, and the CA that it trusts.
 pub struct Certificates<'a> {
-    /// PEM: the leaf, then its issuer.
+    /// The leaf certificate followed by its issuer, as PEM.
     pub certificate: &'a str,
-    /// PEM.
+    /// The private key, as PEM.
     pub key: &'a Secret,
-    /// PEM: the CA of the servers' certificates.
+    /// The CA of the servers' certificates, as PEM.
     pub authority: &'a str,
 }
 
@@ -30,9 +30,9 @@ pub enum ServerFilesError {
     /// A file system operation failed.
     #[error("cannot use {}", path.display())]
     Unusable {
-        /// The file or directory.
+        /// The path of the file or directory.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The audit file is not writable. If the server discovered this itself, it could be initialised and lose its keys.
@@ -40,13 +40,13 @@ pub enum ServerFilesError {
     Audit {
         /// The audit file.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// A certificate or key is missing.
     #[error("{} is missing", path.display())]
     Missing {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
     },
     /// The data belongs to another server. This one would run and unseal, but never take part in the cluster.
@@ -84,7 +84,7 @@ impl ServerFilesError {
 /// Creates the server's directory and its subdirectories.
 ///
 /// # Errors
-/// [`ServerFilesError::Unusable`]
+/// [`ServerFilesError::Unusable`] if a directory cannot be created.
 pub fn make_folders(folder: &ServerFolder) -> Result<(), ServerFilesError> {
     for path in [folder.path().to_owned(), folder.unsealer()] {
         durable::make_private_folder(&path).map_err(ServerFilesError::unusable(path))?;
@@ -96,7 +96,7 @@ pub fn make_folders(folder: &ServerFolder) -> Result<(), ServerFilesError> {
 /// a full disk does not prevent a restart. Returns whether it wrote.
 ///
 /// # Errors
-/// [`ServerFilesError::Unusable`]
+/// [`ServerFilesError::Unusable`] if the file cannot be written.
 pub fn write_configuration(folder: &ServerFolder, json: &str) -> Result<bool, ServerFilesError> {
     let path = folder.configuration();
     if durable::read(&path).is_ok_and(|before| before.as_deref() == Some(json.as_bytes())) {
@@ -109,7 +109,7 @@ pub fn write_configuration(folder: &ServerFolder, json: &str) -> Result<bool, Se
 /// Writes the certificate, key and CA. Signal the server to load them only after this returns.
 ///
 /// # Errors
-/// [`ServerFilesError::Unusable`]
+/// [`ServerFilesError::Unusable`] if a file cannot be written.
 pub fn write_certificates(
     folder: &ServerFolder,
     certificates: &Certificates<'_>,
@@ -123,7 +123,7 @@ pub fn write_certificates(
 /// Writes the CA (PEM) of the servers' certificates.
 ///
 /// # Errors
-/// [`ServerFilesError::Unusable`]
+/// [`ServerFilesError::Unusable`] if the file cannot be written.
 pub fn write_authority(folder: &ServerFolder, authority: &str) -> Result<(), ServerFilesError> {
     keep(folder.authority(), authority.as_bytes(), PUBLIC)
 }
@@ -140,7 +140,7 @@ fn put(path: PathBuf, bytes: &[u8], mode: u32) -> Result<(), ServerFilesError> {
 /// Checks for problems that a server reports too late or not at all, and marks its data as its own.
 ///
 /// # Errors
-/// [`ServerFilesError`]
+/// [`ServerFilesError`] if a file is missing or unusable, or the data is incomplete or belongs to another server.
 pub fn check(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFilesError> {
     for path in [folder.certificate(), folder.key(), folder.authority()] {
         if !path.exists() {

@@ -22,9 +22,9 @@ type Settings = BTreeMap<String, Value>;
 /// A server run that only validates its settings.
 #[derive(Debug, Clone)]
 pub struct Trial<'a> {
-    /// The software.
+    /// The server software.
     pub software: Software,
-    /// The binary.
+    /// The path of the server binary.
     pub program: &'a Path,
     /// Its environment variables.
     pub environment: &'a BTreeMap<String, String>,

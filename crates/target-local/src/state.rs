@@ -44,21 +44,21 @@ pub enum StateError {
     /// It does not exist.
     #[error("there is no state directory at {}; run `vaultyard up` to create one", path.display())]
     Missing {
-        /// The directory.
+        /// The path of the directory.
         path: PathBuf,
     },
     /// A file system operation failed.
     #[error("cannot use {} in the state directory", path.display())]
     Unusable {
-        /// The file or directory.
+        /// The path of the file or directory.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The path is not UTF-8, so it cannot appear in a server's configuration.
     #[error("the path {} is not UTF-8; choose another --state", path.display())]
     NotUtf8 {
-        /// The directory.
+        /// The path of the directory.
         path: PathBuf,
     },
     /// Socket paths in it would be too long.
@@ -81,7 +81,7 @@ pub enum StateError {
         path.display()
     )]
     Foreign {
-        /// The directory.
+        /// The path of the directory.
         path: PathBuf,
         /// One of its entries.
         found: String,
@@ -109,9 +109,9 @@ pub enum StateError {
         path.display()
     )]
     Damaged {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The parse error.
         why: String,
     },
     /// It belongs to another cluster.
@@ -121,7 +121,7 @@ pub enum StateError {
         path.display()
     )]
     OtherCluster {
-        /// The directory.
+        /// The path of the directory.
         path: PathBuf,
         /// The cluster that it holds.
         found: String,
@@ -131,7 +131,7 @@ pub enum StateError {
     /// Another Vaultyard is using it.
     #[error("the state directory {} is in use", path.display())]
     InUse {
-        /// The directory.
+        /// The path of the directory.
         path: PathBuf,
         /// The lock error, which names the holder.
         source: LockError,
@@ -181,7 +181,7 @@ impl StateDirectory {
     /// Opens the directory for reading.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the directory is missing, unreadable or not a valid state directory.
     pub fn open(folder: &Path) -> Result<Self, StateError> {
         let paths = paths_of(folder)?;
         match Record::read(&paths.record())? {
@@ -193,10 +193,10 @@ impl StateDirectory {
         }
     }
 
-    /// Refuses another cluster's directory.
+    /// Checks that the directory belongs to the cluster `wanted`.
     ///
     /// # Errors
-    /// [`StateError::OtherCluster`]
+    /// [`StateError::OtherCluster`] if it belongs to another cluster.
     pub fn refuse_other(&self, wanted: &ClusterName) -> Result<(), StateError> {
         refuse_other(&self.cluster, wanted, self.paths.root())
     }
@@ -226,7 +226,7 @@ impl StateDirectory {
     /// Returns the cluster's first loopback address, if one was chosen.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the file cannot be read or parsed.
     pub fn first_address(&self) -> Result<Option<Ipv4Addr>, StateError> {
         Network::read(&self.paths.network())
     }
@@ -234,7 +234,7 @@ impl StateDirectory {
     /// Stores the first loopback address for the next start.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the file cannot be written.
     pub fn keep_first_address(&self, first: Ipv4Addr) -> Result<(), StateError> {
         Network::write(&self.paths.network(), first)
     }
@@ -242,7 +242,7 @@ impl StateDirectory {
     /// Returns the recorded number of servers, if any. They have the lowest ordinals.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the file cannot be read or parsed.
     pub fn recorded_replicas(&self) -> Result<Option<u8>, StateError> {
         ReplicasFile::read(&self.paths.replicas_file())
     }
@@ -250,7 +250,7 @@ impl StateDirectory {
     /// Records the number of servers.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the file cannot be written.
     pub fn store_replicas(&self, servers: u8) -> Result<(), StateError> {
         ReplicasFile::write(&self.paths.replicas_file(), servers)
     }
@@ -264,7 +264,7 @@ impl StateDirectory {
     /// Deletes all files of a stopped server.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the files cannot be removed.
     pub fn remove_server(&self, server: &ServerName) -> Result<(), StateError> {
         let path = self.paths.server(server).path().to_owned();
         files::remove_folder(&path).map_err(|source| StateError::Unusable { path, source })
@@ -273,7 +273,7 @@ impl StateDirectory {
     /// Returns the last applied document.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the file cannot be read.
     pub fn document(&self) -> Result<Option<String>, StateError> {
         read_text(self.paths.document())
     }
@@ -281,7 +281,7 @@ impl StateDirectory {
     /// Returns the previous document, if there was a different one.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the file cannot be read.
     pub fn former_document(&self) -> Result<Option<String>, StateError> {
         read_text(self.paths.former_document())
     }
@@ -289,7 +289,7 @@ impl StateDirectory {
     /// Stores the applied document, and keeps the current one as the previous if they differ.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if a document cannot be read or written.
     pub fn keep_document(&self, text: &str) -> Result<(), StateError> {
         let keep = |path: PathBuf, text: &str| {
             durable::replace(&path, text.as_bytes(), durable::PRIVATE)
@@ -304,7 +304,7 @@ impl StateDirectory {
     /// Returns the last version change, if any.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the file cannot be read or parsed.
     pub fn version_change(&self) -> Result<Option<VersionChange>, StateError> {
         record::read_change(&self.paths.version_change())
     }
@@ -312,7 +312,7 @@ impl StateDirectory {
     /// Stores a version change.
     ///
     /// # Errors
-    /// [`StateError`]
+    /// [`StateError`] if the file cannot be written.
     pub fn keep_version_change(&self, change: &VersionChange) -> Result<(), StateError> {
         record::write_change(change, &self.paths.version_change())
     }

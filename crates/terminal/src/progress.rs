@@ -19,7 +19,7 @@ pub fn progress(quiet: bool) -> Progress {
     }
 }
 
-/// A line for each step.
+/// A reporter that prints one line per step.
 struct Lines;
 
 impl Show for Lines {
@@ -38,7 +38,7 @@ impl Show for Lines {
     fn resume(&self) {}
 }
 
-/// A line for each step, and a spinner.
+/// A reporter that prints one line per step, and shows a spinner.
 struct Moving(ProgressBar);
 
 impl Moving {

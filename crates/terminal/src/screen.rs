@@ -19,7 +19,7 @@ use super::seen::WatchState;
 /// Shows the live view until the user quits. `status` fetches the cluster's status.
 ///
 /// # Errors
-/// The terminal cannot be used.
+/// Fails if the terminal cannot be set up, read or drawn to.
 pub async fn show<F>(status: impl Fn() -> F) -> Result<ExitCode, Failure>
 where
     F: Future<Output = Result<Status, Failure>>,

@@ -16,7 +16,7 @@ pub(super) struct WatchState {
     pub(super) since: Timestamp,
     /// The last status received.
     pub(super) status: Option<Status>,
-    /// Since when, and why, requests have been failing.
+    /// The current period of failing requests, if any.
     pub(super) silence: Option<Silence>,
     /// The changes, newest first.
     pub(super) changes: VecDeque<(Timestamp, Change)>,
@@ -24,7 +24,7 @@ pub(super) struct WatchState {
 
 /// A period in which status requests fail.
 pub(super) struct Silence {
-    /// When that began.
+    /// The time of the first failure.
     pub(super) since: Timestamp,
     /// The last error.
     pub(super) why: String,

@@ -11,10 +11,10 @@ use vaultyard_model::port::zone::{
     DnsZone, RecordKind, RecordName, RecordSet, ZoneChange, ZoneError,
 };
 
-/// The contract of a [`KeyStore`]. The store must be empty, and is not afterwards.
+/// Tests the [`KeyStore`] contract. The store must be empty, and the test leaves objects in it.
 ///
 /// # Panics
-/// Where the contract is broken.
+/// Panics if the contract is violated.
 pub async fn key_store(store: &dyn KeyStore) {
     let names =
         [ObjectName::Intent(1), ObjectName::Keys(1), ObjectName::Probe("contract".to_owned())];
@@ -40,10 +40,10 @@ pub async fn key_store(store: &dyn KeyStore) {
     assert_eq!(read.map(|object| object.map(|object| object.bytes)), Ok(Some(large)));
 }
 
-/// The contract of a [`SnapshotStore`]. It must be empty, and is so afterwards.
+/// Tests the [`SnapshotStore`] contract. The store must be empty, and is left empty.
 ///
 /// # Panics
-/// Where the contract is broken.
+/// Panics if the contract is violated.
 pub async fn snapshot_store(store: &dyn SnapshotStore) {
     assert_eq!(store.list().await, Ok(Vec::new()), "it is empty");
     assert_eq!(store.read("one.snapshot", 0, 1).await, Ok(None));
@@ -113,10 +113,10 @@ impl Pieces for Made {
     }
 }
 
-/// The contract of a [`Volume`]. It must be empty, and is so afterwards.
+/// Tests the [`Volume`] contract. The volume must be empty, and is left empty.
 ///
 /// # Panics
-/// Where the contract is broken.
+/// Panics if the contract is violated.
 pub async fn volume(volume: &dyn Volume) {
     for record in Record::ALL {
         assert_eq!(volume.read(record).await, Ok(None), "{record:?} of an empty volume");
@@ -132,10 +132,10 @@ pub async fn volume(volume: &dyn Volume) {
     }
 }
 
-/// The contract of a [`KeyEncryption`].
+/// Tests the [`KeyEncryption`] contract.
 ///
 /// # Panics
-/// Where the contract is broken.
+/// Panics if the contract is violated.
 pub async fn key_encryption(encryption: &dyn KeyEncryption) {
     let key = Secret::new((0..32).collect());
     let Ok(wrapped) = encryption.wrap_key(&key, b"context").await else {
@@ -163,10 +163,11 @@ pub async fn key_encryption(encryption: &dyn KeyEncryption) {
     refused(encryption.unwrap_key(&other, b"context").await, "another key");
 }
 
-/// The contract of a [`DnsZone`] that holds `below`. The test records must not exist, and are removed afterwards.
+/// Tests the contract of a [`DnsZone`] that contains `below`. The test records must not exist, and are removed
+/// afterwards.
 ///
 /// # Panics
-/// Where the contract is broken.
+/// Panics if the contract is violated.
 pub async fn dns_zone(zone: &dyn DnsZone, below: &str) {
     let set = |name: &str, kind, values: &[&str]| RecordSet {
         name: RecordName::new(&format!("{name}.{below}")).unwrap_or_else(|error| panic!("{error}")),

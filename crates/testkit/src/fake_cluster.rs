@@ -12,29 +12,29 @@ use crate::fake_host::FakeHost;
 use crate::fake_server::FakeServer;
 use crate::lock::lock;
 
-/// How the next initialisation ends.
+/// The outcome of the next initialisation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Initialising {
-    /// 200 with keys.
+    /// The server returns 200 with the keys.
     Works,
-    /// The server is initialised; the answer never arrives.
+    /// The server is initialised, but the response is lost.
     LosesAnswer,
     /// No response. The server returns 501 forever and rejects further initialisation.
     GetsStuck,
-    /// 400, and the server is initialised.
+    /// The server returns 400, but is initialised anyway.
     RefusedButDone,
-    /// Nothing was sent.
+    /// The request never reaches the server.
     Unreachable,
 }
 
-/// Which keys a server's data is encrypted under: the serial number of an initialisation.
+/// The serial number of an initialisation, which identifies the keys that encrypt a server's data.
 pub type Serial = u32;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct One {
     pub(crate) dead: bool,
     pub(crate) stuck: bool,
-    /// How often it has looked for an unsealed server to join.
+    /// The number of attempts to find an unsealed server to join.
     pub(crate) looked: u32,
     pub(crate) data: Option<Serial>,
     pub(crate) sealed: bool,
@@ -61,9 +61,9 @@ pub(crate) struct Model {
 pub struct Wipe {
     /// The wiped server.
     pub server: ServerName,
-    /// Which keys the data was under, when there was any.
+    /// The keys that encrypted the wiped data, if there was any.
     pub data: Option<Serial>,
-    /// Whether a server with this data had ever been unsealed: then it may have held secrets.
+    /// Whether a server with this data was ever unsealed, so that it may have held secrets.
     pub in_use: bool,
     /// Whether the server was in the raft configuration.
     pub member: bool,
@@ -80,7 +80,7 @@ pub struct FakeCluster {
 }
 
 impl FakeCluster {
-    /// `count` servers that run and are not initialised.
+    /// Creates `count` running, uninitialised servers.
     pub fn new(name: &ClusterName, count: u8) -> Self {
         let fresh = One { sealed: true, free_bytes: 1 << 40, ..One::default() };
         let servers = (0..count).map(|ordinal| (name.server(ordinal), fresh.clone())).collect();
@@ -95,7 +95,7 @@ impl FakeCluster {
         cluster
     }
 
-    /// The API of a server.
+    /// Returns the API of a server.
     pub fn server(&self, ordinal: u8) -> FakeServer {
         FakeServer { name: self.name.server(ordinal), model: Arc::clone(&self.model) }
     }
@@ -110,7 +110,7 @@ impl FakeCluster {
         lock(&self.model).next = Some(how);
     }
 
-    /// Stops a server, or lets it run (sealed) again.
+    /// Stops a server, or starts it again in the sealed state.
     pub fn set_dead(&self, ordinal: u8, dead: bool) {
         self.change(ordinal, |one| {
             one.dead = dead;
@@ -126,7 +126,7 @@ impl FakeCluster {
         self.set_dead(ordinal, false);
     }
 
-    /// Deletes a server's data, as a person would.
+    /// Simulates an operator deleting a server's data.
     pub fn delete_data(&self, ordinal: u8) {
         self.change(ordinal, |one| {
             one.data = None;
@@ -153,12 +153,12 @@ impl FakeCluster {
         self.change(ordinal, |one| one.free_bytes = bytes);
     }
 
-    /// Which keys a server's data is under.
+    /// Returns the serial number of the keys that encrypt a server's data.
     pub fn data(&self, ordinal: u8) -> Option<Serial> {
         lock(&self.model).servers.get(&self.name.server(ordinal)).and_then(|one| one.data)
     }
 
-    /// Whether a server is unsealed.
+    /// Returns whether a server is unsealed.
     pub fn is_unsealed(&self, ordinal: u8) -> bool {
         let model = lock(&self.model);
         model.servers.get(&self.name.server(ordinal)).is_some_and(|one| !one.dead && !one.sealed)
@@ -174,17 +174,17 @@ impl FakeCluster {
         lock(&self.model).members.remove(&self.name.server(ordinal));
     }
 
-    /// Whether it is in the raft configuration.
+    /// Returns whether a server is in the Raft configuration.
     pub fn is_member(&self, ordinal: u8) -> bool {
         lock(&self.model).members.contains_key(&self.name.server(ordinal))
     }
 
-    /// The initialisations under whose keys a server was ever unsealed.
+    /// Returns the initialisations whose keys have ever unsealed a server.
     pub fn unsealed_ever(&self) -> Vec<Serial> {
         lock(&self.model).unsealed_ever.clone()
     }
 
-    /// All wipes that were asked for.
+    /// Returns all requested wipes.
     pub fn wipes(&self) -> Vec<Wipe> {
         lock(&self.model).wipes.clone()
     }
@@ -197,7 +197,7 @@ impl FakeCluster {
 }
 
 impl Model {
-    /// The server, when it answers.
+    /// Returns the server, or an error if it is down.
     pub(crate) fn alive(&mut self, name: &ServerName) -> Result<&mut One, CallError> {
         if self.seal {
             self.open(name);
@@ -222,8 +222,8 @@ impl Model {
         self.members.insert(name.clone(), serial);
     }
 
-    /// A server without data finds an unsealed one, though not at once, and becomes sealed under the
-    /// same keys. Server 0 asks the others too once they are a cluster.
+    /// Simulates `retry_join`: after several attempts, an empty server joins an unsealed one and becomes sealed with
+    /// the same keys. Server 0 also joins once the others have formed a cluster.
     fn join(&mut self, name: &ServerName) {
         let unsealed = self.servers.iter().find(|(_, one)| !one.dead && !one.sealed);
         let Some(serial) = unsealed.and_then(|(_, one)| one.data) else {
@@ -283,12 +283,12 @@ impl Model {
     }
 }
 
-/// The text of one share of an initialisation.
+/// Returns the text of one key share of an initialisation.
 pub(crate) fn share(serial: Serial, number: u8) -> String {
     format!("share-{number}-of-initialisation-{serial}")
 }
 
-/// A refusal with one error.
+/// Returns an error response with this status and message.
 pub(crate) fn refused(status: u16, error: &str) -> CallError {
     CallError::Refused { status, errors: vec![error.to_owned()] }
 }

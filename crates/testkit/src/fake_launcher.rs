@@ -13,7 +13,7 @@ use vaultyard_model::port::host::HostError;
 use vaultyard_model::port::launcher::{Launcher, Running, SignalKind};
 use vaultyard_model::usage::Usage;
 
-/// What a [`FakeLauncher`] was asked to do, in order.
+/// A recorded call to a [`FakeLauncher`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Asked {
     /// A process was started; they are numbered from 1.
@@ -51,7 +51,7 @@ impl FakeLauncher {
         self.free_bytes.store(bytes, Ordering::Relaxed);
     }
 
-    /// The next launch fails with this.
+    /// Makes the next launch fail with `error`.
     pub fn refuse_next(&self, error: HostError) {
         locked(&self.refusals).push_back(error);
     }
@@ -69,7 +69,7 @@ impl FakeLauncher {
     }
 }
 
-/// A process of a [`FakeLauncher`]. SIGTERM and SIGKILL end it at once.
+/// A process of a [`FakeLauncher`]. It exits immediately on SIGTERM or SIGKILL.
 #[derive(Clone)]
 struct FakeRunning {
     pid: u32,
@@ -82,7 +82,7 @@ fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
-/// The exit of a process that got this signal.
+/// Returns the exit status of a process killed by this signal.
 pub fn exit_by_signal(signal: i32) -> Exit {
     Exit { code: None, signal: Some(signal), reason: None, no_space: false }
 }

@@ -11,7 +11,7 @@ use vaultyard_model::{ServerName, Version};
 
 use crate::lock::lock;
 
-/// What a [`FakeRollout`] was asked to do.
+/// A recorded call to a [`FakeRollout`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Asked {
     /// A snapshot was taken.

@@ -9,7 +9,7 @@ use vaultyard_model::port::snapshots::{Pieces, SnapshotStore, Stored};
 
 use crate::lock::lock;
 
-/// A store in memory.
+/// An in-memory snapshot store.
 #[derive(Debug, Default)]
 pub struct FakeSnapshots {
     state: Mutex<State>,
@@ -34,7 +34,7 @@ impl FakeSnapshots {
         lock(&self.state).locked_away = Some(name.to_owned());
     }
 
-    /// How many reads there were.
+    /// Returns the number of reads so far.
     pub fn reads(&self) -> usize {
         lock(&self.state).reads
     }

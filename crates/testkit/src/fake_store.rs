@@ -19,7 +19,7 @@ pub enum Lie {
     Overwrites,
 }
 
-/// A store in memory.
+/// An in-memory key store.
 #[derive(Debug, Default)]
 pub struct FakeStore {
     state: Mutex<State>,
@@ -32,7 +32,7 @@ struct State {
     lie: Option<Lie>,
 }
 
-/// What a store held at one time.
+/// A point-in-time copy of a store's contents.
 #[derive(Debug, Clone)]
 pub struct Contents(BTreeMap<ObjectName, Vec<u8>>);
 
@@ -57,7 +57,7 @@ impl FakeStore {
         lock(&self.state).objects = contents.0;
     }
 
-    /// The names of all objects.
+    /// Returns the names of all objects.
     pub fn names(&self) -> Vec<ObjectName> {
         lock(&self.state).objects.keys().cloned().collect()
     }
@@ -71,7 +71,7 @@ impl FakeStore {
 }
 
 impl Contents {
-    /// An empty store.
+    /// Returns the contents of an empty store.
     pub fn nothing() -> Self {
         Self(BTreeMap::new())
     }

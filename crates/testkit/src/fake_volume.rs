@@ -1,4 +1,4 @@
-//! A server's records in memory.
+//! An in-memory volume for a server's records.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -9,7 +9,7 @@ use vaultyard_model::port::volume::{Record, Volume};
 
 use crate::lock::lock;
 
-/// A volume in memory that can fail and be lost.
+/// An in-memory volume that can simulate write failures and data loss.
 #[derive(Debug, Default)]
 pub struct FakeVolume {
     state: Mutex<State>,
@@ -27,12 +27,12 @@ impl FakeVolume {
         lock(&self.state).refuses_writes = failure;
     }
 
-    /// Loses everything.
+    /// Deletes all records.
     pub fn lose(&self) {
         lock(&self.state).records.clear();
     }
 
-    /// Whether a record is there.
+    /// Returns whether the record exists.
     pub fn has(&self, record: Record) -> bool {
         lock(&self.state).records.contains_key(&record)
     }

@@ -1,4 +1,4 @@
-//! A zone in memory.
+//! An in-memory DNS zone.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};

@@ -13,12 +13,12 @@ use crate::lock::lock;
 pub struct FixedClock(Mutex<Timestamp>);
 
 impl FixedClock {
-    /// A clock that shows `now`.
+    /// Creates a clock set to `now`.
     pub fn new(now: Timestamp) -> Self {
         Self(Mutex::new(now))
     }
 
-    /// Moves it forward.
+    /// Advances the clock.
     pub fn advance(&self, by: Duration) {
         let mut now = lock(&self.0);
         *now = now.checked_add(by).unwrap_or(Timestamp::MAX);
@@ -37,12 +37,12 @@ impl Clock for FixedClock {
     }
 }
 
-/// Bytes that look random and are the same in every run.
+/// A deterministic pseudorandom byte generator.
 #[derive(Debug)]
 pub struct SeededRandom(Mutex<u64>);
 
 impl SeededRandom {
-    /// The stream of `seed`.
+    /// Creates a generator from `seed`.
     pub fn new(seed: u64) -> Self {
         Self(Mutex::new(seed))
     }

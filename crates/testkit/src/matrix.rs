@@ -71,7 +71,7 @@ pub fn optional() -> [(&'static str, Cluster); 16] {
     ]
 }
 
-/// A cluster whose document names the zones.
+/// Returns a cluster with explicit zones.
 pub fn zoned(replicas: u64) -> Cluster {
     let mut cluster = sample::cluster(replicas);
     cluster.servers.zones = ["a", "b", "c"].map(|zone| Zone::new(zone).unwrap()).to_vec();
@@ -182,7 +182,7 @@ fn within() -> GoogleLoadBalancer {
     GoogleLoadBalancer { ssl_policy: None, security_policy: None, ..settings() }
 }
 
-/// A cluster behind an Ingress or a Gateway.
+/// Returns a cluster behind an Ingress or a Gateway.
 pub fn behind(
     replicas: u64,
     way: RouteKind,
@@ -198,7 +198,7 @@ pub fn behind(
     cluster
 }
 
-/// An Ingress of this class.
+/// Returns an Ingress route with this class.
 pub fn ingress(class: &str) -> RouteKind {
     RouteKind::Ingress { class: object(class) }
 }
@@ -215,7 +215,7 @@ fn shared() -> RouteKind {
     }
 }
 
-/// A cluster whose metrics are collected, with alerts and a dashboard.
+/// Returns a cluster with metrics collection, alerts and a dashboard.
 pub fn watched(replicas: u64, collector: Collector) -> Cluster {
     let mut cluster = sample::cluster(replicas);
     let collector = Some(collector);

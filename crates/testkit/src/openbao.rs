@@ -1,11 +1,11 @@
-//! The real server, for tests that run it.
+//! Locates the OpenBao binary for tests that run a real server.
 
 use std::path::{Path, PathBuf};
 
 /// Returns the binary set in `VAULTYARD_TEST_BAO`, or else the one installed by `cargo xtask parts`.
 ///
 /// # Panics
-/// When it is missing.
+/// Panics if the binary is missing.
 #[must_use]
 pub fn program() -> PathBuf {
     let given = std::env::var_os("VAULTYARD_TEST_BAO").map(PathBuf::from);

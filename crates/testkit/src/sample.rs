@@ -20,7 +20,7 @@ use vaultyard_model::{Cluster, ClusterName, DnsName, Namespace, Software, Value,
 /// Returns the observed state of a healthy [`cluster`] of this size. The first server is the leader.
 ///
 /// # Panics
-/// Never.
+/// Does not panic: the sample values are valid.
 pub fn observed(replicas: u8) -> Observed {
     let at = Timestamp::from_second(1_800_000_000).unwrap();
     let declared = cluster(1);
@@ -57,7 +57,7 @@ pub fn observed(replicas: u8) -> Observed {
 /// Returns a default cluster of this size.
 ///
 /// # Panics
-/// If the number of replicas is invalid.
+/// Panics if the number of replicas is invalid.
 pub fn cluster(replicas: u64) -> Cluster {
     let lifetime = Duration::from_secs(720 * 3600);
     Cluster {
@@ -128,7 +128,7 @@ pub fn cluster(replicas: u64) -> Cluster {
     }
 }
 
-/// A plugin from an image. Each version has another checksum.
+/// Returns a plugin from an image. Each version has a different checksum.
 pub fn plugin(kind: PluginKind, name: &str, major: u8) -> Plugin {
     let image =
         ImageReference::new(&format!("registry.example.com:5000/{name}")).expect("an image");

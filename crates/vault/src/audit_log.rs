@@ -32,7 +32,7 @@ pub struct Read {
 pub struct Rights {
     /// The namespace of the policies, with a trailing slash. Empty for the root namespace.
     pub namespace: String,
-    /// Empty for an unauthenticated request.
+    /// The policy names. Empty for an unauthenticated request.
     pub policies: Vec<String>,
 }
 
@@ -81,7 +81,7 @@ struct Namespace {
 /// Returns the most recent distinct reads, oldest first. Skips malformed lines, as the last one may be incomplete.
 ///
 /// # Errors
-/// The log cannot be read.
+/// Fails if the log cannot be read.
 pub fn last_reads(mut log: impl BufRead) -> io::Result<Vec<Read>> {
     let (mut seen, mut line) = (HashMap::new(), Vec::new());
     for number in 0.. {

@@ -17,7 +17,7 @@ pub(crate) const DEADLINE: Duration = Duration::from_secs(10);
 /// A request to one server.
 pub(crate) struct Call<'a> {
     pub(crate) method: Method,
-    /// Without the leading `/v1/`.
+    /// The request path, without the leading `/v1/`.
     pub(crate) path: String,
     pub(crate) token: Option<&'a Secret>,
     /// The JSON body, zeroised on drop.

@@ -112,6 +112,6 @@ impl Drop for Connection {
 pub(crate) enum SendError {
     /// No part of the request was written.
     NotSent(hyper::Error),
-    /// It may have arrived.
+    /// The request may have reached the server.
     Sent(hyper::Error),
 }

@@ -54,7 +54,8 @@ impl Client {
     /// Starts an attempt.
     ///
     /// # Errors
-    /// [`CallError`]; 400 while another attempt runs, 503 while the server is sealed.
+    /// [`CallError`] if the request fails. The server returns 400 while another attempt runs, 503 while the server is
+    /// sealed.
     pub async fn begin_root(&self) -> Result<RootAttempt, CallError> {
         let call = Call::put(ATTEMPT).json(&serde_json::json!({}))?;
         let body: AttemptBody = self.ask(call).await?.json()?;
@@ -64,7 +65,7 @@ impl Client {
     /// Submits one share to an attempt.
     ///
     /// # Errors
-    /// [`CallError`]; 400 at the last share when one of them was wrong.
+    /// [`CallError`] if the request fails. The server returns 400 at the last share when one of them was wrong.
     pub async fn continue_root(
         &self,
         attempt: &RootAttempt,
@@ -82,7 +83,7 @@ impl Client {
     /// Cancels the attempt in progress, if any.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn cancel_root(&self) -> Result<(), CallError> {
         self.ask(Call::new(Method::DELETE, ATTEMPT)).await.map(drop)
     }

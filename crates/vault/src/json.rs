@@ -5,7 +5,7 @@ use vaultyard_model::Secret;
 use vaultyard_model::port::server::CallError;
 use zeroize::Zeroizing;
 
-/// Room for any body that holds secrets, so that the buffer is never reallocated and leaves no copy in memory.
+/// The buffer capacity for bodies that hold secrets. It avoids reallocation, which would leave a copy in memory.
 const ROOM: usize = 8 * 1024;
 
 pub(crate) fn write(value: &impl Serialize) -> Result<Zeroizing<Vec<u8>>, CallError> {
@@ -21,7 +21,7 @@ pub struct Exposed<'a>(pub &'a Secret);
 impl Serialize for Exposed<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let text = self.0.expose_text();
-        serializer.serialize_str(text.ok_or(serde::ser::Error::custom("a secret is not text"))?)
+        serializer.serialize_str(text.ok_or(serde::ser::Error::custom("a secret is not UTF-8"))?)
     }
 }
 

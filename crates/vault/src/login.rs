@@ -16,7 +16,7 @@ const THROTTLED: Duration = Duration::from_millis(500);
 
 /// The result of a login.
 pub struct Login {
-    /// The token.
+    /// The issued client token.
     pub token: Secret,
     /// The token's TTL.
     pub lease: Duration,
@@ -49,7 +49,8 @@ impl Client {
     /// from the TLS handshake, so each login opens a new connection to present the current one.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the certificate is not one that the role accepts.
+    /// [`CallError`] if the request fails. The server returns 400 when the certificate is not one that the role
+    /// accepts.
     pub async fn log_in(&self, role: &str, deadline: Duration) -> Result<Login, CallError> {
         self.hang_up().await;
         let call =
@@ -60,7 +61,8 @@ impl Client {
     /// Calls `PUT auth/MOUNT/login` for `role` with a Kubernetes service account token.
     ///
     /// # Errors
-    /// [`CallError`]; 400 or 403 when the token is not one that the role accepts.
+    /// [`CallError`] if the request fails. The server returns 400 or 403 when the token is not one that the role
+    /// accepts.
     pub async fn log_in_as_service_account(
         &self,
         mount: &str,
@@ -72,7 +74,7 @@ impl Client {
         self.log_in_with(|| Call::put(format!("auth/{mount}/login")).json(&body), deadline).await
     }
 
-    /// Repeats a login while a rate limit refuses it, so that the limit cannot lock out the user who would lift it.
+    /// Retries a rate-limited login, so that the limit cannot lock out the user who needs to raise it.
     async fn log_in_with(
         &self,
         call: impl Fn() -> Result<Call<'static>, CallError>,

@@ -15,11 +15,11 @@ use crate::json::{Exposed, Hidden};
 
 /// The timeout for requests that a healthy server answers from memory.
 const QUICK: Duration = Duration::from_secs(2);
-/// Initialisation includes a single-node election, which took up to 9 s with slow raft timing.
+/// The initialisation timeout. It includes a single-node election, which took up to 9 s with slow raft timing.
 const INITIALISE: Duration = Duration::from_secs(60);
-/// A joining server contacts the leader once.
+/// The timeout for a join, which contacts the leader once.
 const JOIN: Duration = Duration::from_secs(10);
-/// On a joining server, the last unseal request waits for the join, which took 2 s in measurements.
+/// The unseal timeout. On a joining server, the last request waits for the join, which was measured at 2 s.
 const UNSEAL: Duration = Duration::from_secs(30);
 
 #[derive(Deserialize)]
@@ -56,7 +56,7 @@ impl From<SealBody> for SealStatus {
 
 #[derive(Deserialize)]
 struct LeaderBody {
-    /// OpenBao 2.6 omits it when it is false.
+    /// Whether this server is the leader. OpenBao 2.6 omits the field when it is false.
     #[serde(default)]
     is_self: bool,
     #[serde(default)]

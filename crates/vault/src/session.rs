@@ -20,7 +20,7 @@ use crate::{Client, Login};
 
 /// The time after which a leader counts as hung. Reads take milliseconds.
 const PROBE: Duration = Duration::from_millis(1_500);
-/// A login writes a token, so it may have to wait for the disk.
+/// The login timeout. A login writes a token, so it may have to wait for the disk.
 const LOGIN: Duration = Duration::from_secs(5);
 
 /// The minimum token age at which a 403 is treated as expiry. For a younger token it means missing permissions, and

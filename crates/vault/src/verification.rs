@@ -69,7 +69,7 @@ pub struct Means<'a> {
 /// The result of a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
-    /// Its name.
+    /// The check's name.
     pub name: String,
     /// How long its last attempt took, excluding revocation of its token.
     pub took: Duration,

@@ -5,10 +5,10 @@
 
 use super::PolicyError;
 
-/// Bounds the recursion.
+/// The maximum nesting depth.
 const MAX_DEPTH: usize = 32;
 
-/// A line and a column, both from 1.
+/// A one-based line and column.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Position {
     pub(super) line: usize,

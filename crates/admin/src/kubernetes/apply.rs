@@ -129,7 +129,7 @@ async fn roll_out(
     })
 }
 
-/// Undoes what `down`, an abandoned rollback, an interrupted `destroy` or a frozen rollout left on the `VaultCluster`.
+/// Clears the state that `down`, a frozen rollout, or an interrupted rollback or `destroy` left on the `VaultCluster`.
 async fn resume(
     handle: &ClusterHandle,
     object: &Value,

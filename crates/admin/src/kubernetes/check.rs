@@ -22,13 +22,13 @@ use crate::Takeover;
 
 /// The desired state.
 pub struct Wanted<'a> {
-    /// The cluster.
+    /// The desired cluster specification.
     pub cluster: &'a Cluster,
     /// The objects that `up` writes.
     pub installation: &'a [Object],
     /// The objects that the cluster controller writes.
     pub workload: &'a [Object],
-    /// What to take from other managers.
+    /// The fields or objects to take over from other managers.
     pub takeover: Takeover,
 }
 

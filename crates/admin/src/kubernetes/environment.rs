@@ -1,4 +1,4 @@
-//! Marks and recognises the cluster of a pipeline's environment, whose document is more than its base file.
+//! Marks and recognises the cluster of a pipeline environment, whose document is its base file plus an overlay.
 
 use serde_json::Value;
 use vaultyard_controllers::declared;

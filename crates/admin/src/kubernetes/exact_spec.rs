@@ -12,7 +12,7 @@ use vaultyard_target_kubernetes::{Api, Reference};
 /// The API server stored a different spec from the one applied.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "cannot apply {object}: afterwards it differs from the document in {}; find the admission \
+    "cannot apply {object}: the stored spec differs from the document at {}; find the admission \
      webhook or controller that changes these fields, or set them in the document",
     fields.join(", ")
 )]

@@ -121,7 +121,7 @@ impl ClusterHandle {
             self.annotate(ASKED, None).await?;
             return Err(Failure::text(
                 Kind::NotInTime,
-                format!("not finished within {WAITED_FOR:#}"),
+                format!("operation not finished within {WAITED_FOR:#}"),
             )
             .hint(WHY));
         };

@@ -20,7 +20,7 @@ use super::check::{self, Wanted, observe};
 use super::{connect, install, ports};
 use crate::{ApplyRequest, Plan, Result};
 
-/// Like `apply`, refuses a change that cannot succeed.
+/// Computes the plan. Like `apply`, it refuses a change that cannot succeed.
 pub(super) async fn plan(
     api: &Api,
     request: &ApplyRequest,

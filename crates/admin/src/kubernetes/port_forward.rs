@@ -73,7 +73,7 @@ pub enum ForwardError {
     /// No proxy pod is ready.
     #[error("no proxy of {cluster} in {namespace} is ready")]
     NoProxy {
-        /// The cluster.
+        /// The cluster name.
         cluster: String,
         /// Its namespace.
         namespace: String,

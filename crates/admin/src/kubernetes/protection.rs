@@ -45,7 +45,7 @@ pub async fn change(api: &Api, wanted: &Cluster, images: &Release) -> Result<(),
     if object.is_null() { Ok(()) } else { allowed.images(images) }
 }
 
-/// Passes a permit to a cluster, if it exists and is or becomes protected.
+/// Stores a permit on the cluster, if the cluster exists and is protected or about to be.
 pub async fn show(api: &Api, names: &Names, permit: &str) -> Result<(), Failure> {
     if object(api, names).await?.is_none() {
         return Ok(());

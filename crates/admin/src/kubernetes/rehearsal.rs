@@ -25,7 +25,9 @@ enum RehearsalError {
         "cannot create the copy: {0} already exists and was not created by a rehearsal; give the rehearsal another name"
     )]
     Taken(Reference),
-    #[error("{0} does not specify which images the cluster runs")]
+    #[error(
+        "cannot determine the cluster's images: {0} is missing or lacks VAULTYARD_IMAGE or VAULTYARD_SERVER_IMAGE"
+    )]
     NoImages(Reference),
 }
 

@@ -11,8 +11,8 @@ use super::check::observe;
 use super::connect::ClusterHandle;
 use super::login;
 
-/// Refuses a version that would skip mounts. If that is possible, logs in as the administrator with the user's
-/// permissions to list the mounts.
+/// Refuses a version that no longer supports some of the cluster's mounts. If any could be affected, lists the mounts
+/// as the administrator, using the user's permissions to log in.
 pub async fn refuse(api: &Api, new: &Cluster) -> Result<(), Failure> {
     let Some(old) = observe::followed(api, new).await? else { return Ok(()) };
     let (before, after) = (&old.cluster.servers, &new.servers);

@@ -14,7 +14,7 @@ use vaultyard_target_kubernetes::{Api, Reference};
 use super::connect::ClusterHandle;
 use super::destroy::delete_any;
 
-/// Allows for provisioning a volume, starting a pod, and Raft's stabilization time for a new voter.
+/// The timeout for rejoining: enough to provision a volume, start a pod, and let the new Raft voter stabilise.
 const DEADLINE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(500);
 

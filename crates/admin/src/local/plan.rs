@@ -1,4 +1,4 @@
-//! Compares a document with the one that a local cluster follows.
+//! Compares a document with the one that a local cluster currently runs.
 
 use std::path::Path;
 
@@ -77,7 +77,7 @@ fn describe(proposal: &Proposal, cluster: &Cluster, status: Option<&Status>) -> 
     }
 }
 
-/// Returns the differences, or an error if a running cluster cannot follow them.
+/// Returns the differences, or an error if they cannot be applied to a running cluster.
 pub(super) fn propose(known: &LocalState, cluster: &Cluster) -> Result<Proposal> {
     known.state.refuse_other(&cluster.name).map_err(failed)?;
     Ok(Proposal::between(&known.document.cluster, cluster, change::refuse(known, cluster)?))

@@ -22,7 +22,7 @@ use crate::rollout_progress::Crashes;
 use crate::wait::until_ready;
 use crate::{ApplyRequest, Caller, ClusterAdmin, DELIVERY_VARIABLE, Result};
 
-/// Allows 10 s for requests in flight, 30 s for the last reconciliation, and a few seconds to observe readiness.
+/// The restart timeout: 10 s for requests in flight, 30 s for the last reconciliation, and a margin for readiness.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) async fn up(local: &Local, request: &ApplyRequest, progress: &Progress) -> Result<()> {
@@ -50,7 +50,7 @@ async fn is_running(local: &Local) -> bool {
     matches!(control.status().await, Ok(_) | Err(AskError::TooEarly(_)))
 }
 
-/// Waits for a start that an interrupted caller began. A cluster that has served once needs no waiting.
+/// Waits for a start that an interrupted caller began. Returns immediately if the cluster has already served requests.
 async fn until_started(control: &Control, timeout: Duration, progress: &Progress) -> Result<()> {
     let is_starting = async || match control.status().await {
         Ok(status) => {

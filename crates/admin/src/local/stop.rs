@@ -10,7 +10,7 @@ use vaultyard_target_local::StateDirectory;
 
 use super::{Local, POLL_INTERVAL};
 
-/// Allows 10 s for the proxy's requests, 30 s for the last reconciliation, and 30 s for each of up to nine servers.
+/// The stop timeout: 10 s for the proxy's requests, 30 s for the last reconciliation, and 30 s per server (up to 9).
 const DEADLINE: Duration = Duration::from_secs(10 + 30 + 9 * 30);
 const RESTART: Duration = Duration::from_secs(60);
 

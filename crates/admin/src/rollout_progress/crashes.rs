@@ -26,7 +26,7 @@ impl Crashes {
     /// Records a status that was seen `now`, counted from any fixed moment.
     ///
     /// # Errors
-    /// A [`Failure`] with the server's own error if one is in a crash loop.
+    /// Fails with the server's own error if a server is in a crash loop.
     pub(crate) fn check(&mut self, status: &Status, now: Duration) -> Result<(), Failure> {
         for server in &status.servers {
             if let Some(error) = self.note(server, now) {

@@ -85,7 +85,7 @@ impl ClusterStatus {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct TimedCondition {
-    /// The condition.
+    /// The condition's type, status, reason and message.
     #[serde(flatten)]
     pub condition: Condition,
     /// When its `status` last changed.
@@ -106,9 +106,9 @@ pub struct Frozen {
 /// A server that is being removed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Leaving {
-    /// Its name.
+    /// The server's name.
     pub server: String,
-    /// The generation that removed it.
+    /// The spec generation that requested the removal.
     pub generation: u64,
 }
 

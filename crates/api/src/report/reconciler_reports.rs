@@ -13,7 +13,7 @@ use vaultyard_plan::reconcilers::{ALL, Reports, Row};
 #[serde(transparent)]
 pub struct ReconcilerReports(BTreeMap<String, ReconcilerReport>);
 
-/// See [`Report`].
+/// The serialised form of a reconciler's [`Report`].
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct ReconcilerReport {

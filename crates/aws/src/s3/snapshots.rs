@@ -30,7 +30,7 @@ struct Content {
     size: u64,
 }
 
-/// `InitiateMultipartUploadResult`
+/// The response that starts a multipart upload (`InitiateMultipartUploadResult`).
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Begun {

@@ -32,11 +32,11 @@ pub struct Record {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Past {
-    /// When it finished.
+    /// The time the order finished.
     pub at: Timestamp,
     /// The names, sorted.
     pub names: Vec<String>,
-    /// The result.
+    /// Whether the order succeeded.
     pub outcome: Outcome,
 }
 
@@ -48,7 +48,7 @@ pub enum Outcome {
     Issued,
     /// The order failed.
     Failed {
-        /// The cause.
+        /// The category of the failure.
         of: Failed,
         /// The earliest time for the next request.
         not_before: Option<Timestamp>,

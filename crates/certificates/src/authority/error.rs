@@ -13,9 +13,9 @@ pub enum AuthorityError {
     /// An entry has invalid content.
     #[error("{file} {what}; {}", file.remedy())]
     Damaged {
-        /// The entry.
+        /// The location of the invalid entry.
         file: Location,
-        /// What is wrong with it.
+        /// A description of the problem.
         what: String,
     },
     /// A certificate exists without its key.
@@ -55,12 +55,12 @@ pub enum AuthorityError {
         "cannot rotate the CA: the provided CA is already in use; put the new CA in its files first"
     )]
     InUse,
-    /// Its certificates would not work.
+    /// The CA cannot issue working certificates.
     #[error("cannot use the certificate authority {subject}; nothing was changed")]
     Unusable {
-        /// Its root.
+        /// The subject of the CA's root.
         subject: String,
-        /// The first certificate that would not work.
+        /// The error for the first certificate that failed verification.
         source: Box<IssueError>,
     },
     /// The old CA's keys have been deleted.
@@ -83,7 +83,7 @@ pub enum IssueError {
          correct the clock or create a new CA"
     )]
     NotValid {
-        /// The CA.
+        /// The CA's subject.
         subject: String,
         /// The start of its validity period.
         not_before: Timestamp,
@@ -93,7 +93,7 @@ pub enum IssueError {
         now: Timestamp,
     },
     /// A TLS handshake with the new certificate fails.
-    #[error("a TLS handshake with the certificate of {common_name} fails: {why}")]
+    #[error("a test TLS handshake with the certificate for {common_name} failed: {why}")]
     Handshake {
         /// The leaf's common name.
         common_name: String,
@@ -105,7 +105,7 @@ pub enum IssueError {
     Crypto {
         /// The leaf's common name.
         common_name: String,
-        /// What failed.
+        /// A description of the failure.
         what: String,
     },
 }

@@ -98,7 +98,7 @@ impl Given {
     }
 }
 
-/// Skips what comes before the key, such as the `EC PARAMETERS` that `openssl ecparam -genkey` writes.
+/// Skips any text before the key, such as the `EC PARAMETERS` that `openssl ecparam -genkey` writes.
 fn from_private_key(pem: &str) -> Option<&str> {
     let label = pem.find("PRIVATE KEY-----")?;
     pem.get(pem.get(..label)?.rfind("-----BEGIN ")?..)

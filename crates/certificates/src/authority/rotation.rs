@@ -33,15 +33,15 @@ pub enum Rotation {
 /// A step of a rotation, or of its abort.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// To [`Rotation::Begun`].
+    /// Creates and trusts the new CA, moving to [`Rotation::Begun`].
     Begin,
-    /// To [`Rotation::Signing`].
+    /// Switches signing to the new CA, moving to [`Rotation::Signing`].
     Sign,
-    /// To [`Rotation::None`].
+    /// Deletes the old CA, moving to [`Rotation::None`].
     Withdraw,
-    /// From [`Rotation::Signing`] back to [`Rotation::Begun`].
+    /// Switches signing back to the old CA, from [`Rotation::Signing`] to [`Rotation::Begun`].
     Revert,
-    /// From [`Rotation::Begun`] back to [`Rotation::None`].
+    /// Deletes the new CA, from [`Rotation::Begun`] to [`Rotation::None`].
     Discard,
 }
 
@@ -116,7 +116,7 @@ pub fn state(store: &dyn PemStore) -> Result<(Rotation, Option<String>), Authori
 /// issue every `needed` certificate. Reopen the store afterwards.
 ///
 /// # Errors
-/// [`AuthorityError`]; the call can be repeated.
+/// Fails if the store cannot be updated or the step is not possible. The call is safe to retry.
 pub fn advance(
     store: &mut dyn PemStore,
     asked: &Asked,

@@ -9,13 +9,13 @@ use zeroize::Zeroizing;
 use super::{Authority, AuthorityError, ca};
 use crate::store::{Access, PemStore};
 
-/// Holds the secret when the first root's key does not: it is the SHA-256 digest of that key. HMAC
-/// uses this digest in place of a key of more than 64 bytes (RFC 2104), so both derive the same.
+/// The entry that stores the secret after the first root's key is deleted. The secret is that key's SHA-256 digest,
+/// which HMAC substitutes for a key of more than 64 bytes (RFC 2104), so derived values do not change.
 const SECRET: &str = "derivation.secret";
-/// Where earlier versions kept the first root's key itself after a rotation.
+/// The entry in which earlier versions stored the first root's key after a rotation.
 const FIRST_KEY: &str = "first-root.key";
 
-/// Returns the secret, if it is kept apart from the root's key.
+/// Returns the secret, if it is stored separately from the root's key.
 pub(super) fn read(store: &mut dyn PemStore) -> Result<Option<Zeroizing<Vec<u8>>>, AuthorityError> {
     if store.read(FIRST_KEY)?.is_some() {
         keep_apart(store, FIRST_KEY)?;
@@ -24,7 +24,7 @@ pub(super) fn read(store: &mut dyn PemStore) -> Result<Option<Zeroizing<Vec<u8>>
     Ok(store.read(SECRET)?)
 }
 
-/// Keeps the secret apart from the key with this name, so that the key can be deleted later.
+/// Stores the secret separately from the named key, so that the key can be deleted later.
 pub(super) fn keep_apart(store: &mut dyn PemStore, key: &str) -> Result<(), AuthorityError> {
     let (None, Some(pem)) = (store.read(SECRET)?, store.read(key)?) else { return Ok(()) };
     let der = Zeroizing::new(ca::read_key(&store.location(key), &pem)?.serialize_der());

@@ -1,4 +1,4 @@
-//! Moves CAs between the three places in their store: next, current and former.
+//! Moves CAs between the three slots in their store: next, current and former.
 //!
 //! A move takes several writes, so a marker is written first. The next process that opens the store
 //! finds it and completes the move.
@@ -7,26 +7,26 @@ use super::ca::first_of;
 use super::{AuthorityError, CLIENTS, ROOT, SERVERS};
 use crate::store::{Access, PemStore, certificate_name, key_name};
 
-/// The prefix of the names of the CAs that will sign.
+/// The name prefix of the incoming CAs.
 pub(super) const NEXT: &str = "next-";
-/// The prefix of the names of the CAs that have signed.
+/// The name prefix of the outgoing CAs.
 pub(super) const FORMER: &str = "former-";
 const ALL: [&str; 3] = [ROOT, SERVERS, CLIENTS];
 
-/// Makes the CAs of one place the current ones, and keeps the current ones in the other place.
+/// A move that promotes one slot's CAs to current, and saves the current CAs in the other slot.
 pub(super) struct Move {
     marker: &'static str,
     from: &'static str,
     to: &'static str,
 }
 
-/// The move of a rotation.
+/// The move that promotes the next CAs.
 pub(super) const FORWARD: Move = Move { marker: "taking-over", from: NEXT, to: FORMER };
-/// The move that undoes it.
+/// The move that restores the former CAs.
 pub(super) const BACK: Move = Move { marker: "reverting", from: FORMER, to: NEXT };
 
 impl Move {
-    /// Returns whether all keys are there that the move needs.
+    /// Returns whether all keys that the move requires exist.
     pub(super) fn is_possible(&self, store: &dyn PemStore) -> Result<bool, AuthorityError> {
         for name in ALL {
             if store.read(&key_name(&format!("{}{name}", self.from)))?.is_none() {
@@ -70,8 +70,8 @@ pub(super) fn complete_move(store: &mut dyn PemStore) -> Result<(), AuthorityErr
     Ok(())
 }
 
-/// Deletes the CAs with this prefix. The certificate of the CA `last` goes last, because it marks
-/// the rotation as unfinished.
+/// Deletes the CAs with this prefix. The certificate of the CA `last` is deleted last, because it marks the rotation as
+/// unfinished.
 pub(super) fn remove(
     store: &mut dyn PemStore,
     prefix: &str,

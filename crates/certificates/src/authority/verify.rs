@@ -1,4 +1,4 @@
-//! Issues only certificates that work, and tries a CA before the cluster depends on it.
+//! Verifies issued certificates, and tests a CA before the cluster depends on it.
 
 use jiff::Timestamp;
 use rustls::{CertificateError, Error};
@@ -63,7 +63,7 @@ pub(super) fn issue(
     Ok(issued)
 }
 
-/// Tries every name of a server's certificate, as a client of the root and of each issuer above.
+/// Verifies a server certificate for each of its names, trusting in turn the root and each issuer above it.
 fn serves(
     mut pair: Pair,
     root: &CertificateDer<'static>,
@@ -93,7 +93,7 @@ fn explain(error: &Error, names: &[String]) -> String {
     if error.contains("NameConstraintViolation") {
         format!("the name constraints of the CA must permit all of {}", names.join(", "))
     } else if error.contains("UnsupportedSignatureAlgorithm") {
-        "the chain of the CA has a signature algorithm that TLS clients refuse, such as SHA-1"
+        "the CA's chain uses a signature algorithm that TLS clients reject, such as SHA-1"
             .to_owned()
     } else {
         error

@@ -24,7 +24,7 @@ pub struct ByHost {
 #[derive(Debug)]
 struct Public {
     certified: Arc<CertifiedKey>,
-    /// Until when it is known to work; `None` if its handshake has failed.
+    /// The expiry of the verified certificate, or `None` if its test handshake failed.
     works_until: Option<Timestamp>,
 }
 
@@ -40,7 +40,7 @@ impl ByHost {
     /// chain that cannot be verified is served too, because clients may know its issuer.
     ///
     /// # Errors
-    /// [`TlsError`] when clients would refuse it. The former certificate is then still served.
+    /// Returns [`TlsError`] if clients would reject the certificate. The previous one stays in use.
     pub fn show(&self, pair: &Pair, now: Timestamp) -> Result<(), TlsError> {
         let certified = Arc::new(pair.certified()?);
         let until = valid_until(pair, now)?;
@@ -64,7 +64,7 @@ impl ByHost {
     }
 }
 
-/// Checks the dates of the leaf and its issuer. Clients skip an expired cross-signed root above.
+/// Checks the validity periods of the leaf and its issuer. Clients ignore an expired cross-signed root above them.
 fn valid_until(pair: &Pair, now: Timestamp) -> Result<Timestamp, TlsError> {
     pair.chain.iter().take(2).try_fold(Timestamp::MAX, |until, der| {
         let Certificate { subject, not_before, not_after, .. } = Certificate::from_der(der)?;

@@ -26,7 +26,7 @@ the old CA. Until then, --abort returns to the old CA. If the command is interru
         /// Reissue all certificates and delete the old CA
         #[arg(long)]
         finish: bool,
-        /// Return to the old CA and delete the new one
+        /// Cancel the rotation: return to the old CA and delete the new one
         #[arg(long, conflicts_with = "finish")]
         abort: bool,
     },

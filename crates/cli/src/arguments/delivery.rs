@@ -12,25 +12,26 @@ use super::{Change, Format, Images, Output};
 /// Arguments of `deliver`.
 #[derive(Args)]
 #[command(after_help = "\
-Creates a release from the current documents and deploys it to each environment in turn. It also starts stopped environments and \
-undoes drift. Exits with 0 when every environment runs the release, 5 when it is waiting for a person or a time, and 1 when it has \
-failed or an environment is not healthy. Run `deliver` again to resume.
+Creates a release from the current documents and deploys it to each environment in turn. It also starts \
+stopped environments and reverts drift. Exits with 0 if every environment runs the release, 5 if the release is \
+waiting (for example for an approval or a deployment window), and 1 if it failed or an environment is unhealthy. Run \
+`deliver` again to resume.
 
 Examples:
   vaultyard deliver
   vaultyard deliver --dry-run    # for a pull request
   vaultyard deliver --watch      # for example, with a cron job that runs `git pull`")]
 pub(crate) struct Deliver {
-    /// An author of the change, in addition to those in the Git history. Authors cannot approve
+    /// An additional author of the change; for the first release, it replaces the Git authors. Authors cannot approve
     #[arg(long, env = "VAULTYARD_AUTHOR", value_name = "EMAIL")]
     pub(crate) author: Option<String>,
-    /// Read the author from this file, relative to the pipeline, and ignore Git
+    /// Read the author from this file (relative to the pipeline file) instead of the Git history
     #[arg(long, value_name = "FILE", conflicts_with = "author")]
     pub(crate) author_file: Option<PathBuf>,
     /// Validate the files and show each environment's plan, without changing anything
     #[arg(long, conflicts_with_all = ["watch", "supersede"])]
     pub(crate) dry_run: bool,
-    /// Replace this release although the files' history does not follow it, for example after a force push
+    /// Supersede RELEASE, the newest release, even if this checkout does not descend from it (as after a force push)
     #[arg(long, value_name = "RELEASE")]
     pub(crate) supersede: Option<String>,
     /// Check the files every 30 seconds and deliver any changes, until Ctrl-C
@@ -45,7 +46,7 @@ pub(crate) struct Deliver {
 /// Arguments of `releases`.
 #[derive(Args)]
 #[command(after_help = "\
-Observes the clusters, and changes nothing.
+This command is read-only.
 
 Examples:
   vaultyard releases --output json
@@ -63,7 +64,7 @@ pub(crate) struct Releases {
 pub(crate) enum ReleasesCommand {
     /// Show the plan of a release for each environment
     Show {
-        /// The release [default: the newest]
+        /// The release name [default: the newest]
         release: Option<String>,
     },
 }
@@ -71,20 +72,21 @@ pub(crate) enum ReleasesCommand {
 /// Arguments of `approve`.
 #[derive(Args)]
 #[command(after_help = "\
-Shows the plan and, on a terminal, asks before it signs. Select the environment with --environment if more than one requires approvals.
+Shows the plan and, on a terminal, asks for confirmation before signing. If more than one environment requires \
+approvals, select one with --environment.
 
 Examples:
   vaultyard approve vault-3f9a0c21be44 --reason \"tested on Monday\"
   vaultyard approve vault-3f9a0c21be44 --exception --reason \"hot fix for incident 42\"")]
 pub(crate) struct Approve {
-    /// The release, as printed by `deliver`, or `maintenance`
+    /// The release name that `deliver` printed, or `maintenance` to approve a maintenance period
     pub(crate) release: String,
     #[command(flatten)]
     pub(crate) signature: Signature,
     /// How long the approval is valid
     #[arg(long, default_value = "24h", value_name = "DURATION", value_parser = parse_with_days)]
     pub(crate) valid_for: Duration,
-    /// Also allow this one change during a freeze or outside the windows
+    /// Also allow this release to bypass freezes and deployment windows
     #[arg(long)]
     pub(crate) exception: bool,
     /// Do not ask for confirmation
@@ -100,7 +102,7 @@ The release is not deployed to the environment until you approve it, or another 
 Example:
   vaultyard reject vault-3f9a0c21be44 --reason \"the TTL is too long\"")]
 pub(crate) struct Reject {
-    /// The release, as printed by `deliver`
+    /// The release name that `deliver` printed
     pub(crate) release: String,
     #[command(flatten)]
     pub(crate) signature: Signature,
@@ -109,10 +111,11 @@ pub(crate) struct Reject {
 /// Options for signing a decision.
 #[derive(Args)]
 pub(crate) struct Signature {
-    /// Your SSH key: a private key, or the public key of one in ssh-agent [default: Git's user.signingKey]
+    /// The SSH key to sign with: a private key, or a public key whose private key is in ssh-agent [default: Git's
+    /// user.signingKey]
     #[arg(long, value_name = "FILE")]
     pub(crate) key: Option<PathBuf>,
-    /// The reason for the decision
+    /// The reason to record with your signature
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: String,
 }
@@ -120,20 +123,21 @@ pub(crate) struct Signature {
 /// Arguments of `promote`.
 #[derive(Args)]
 #[command(after_help = "\
-Use this for environments with `promotion: manual`, or after a release was stopped or rolled back. Approvals and checks still apply.
+Use this for environments with `promotion: manual`, or to retry a release that failed or was rolled back. The \
+delivery then continues. Approvals and checks still apply.
 
 Example:
   vaultyard promote vault-3f9a0c21be44 production --reason \"the disk was full\"")]
 pub(crate) struct Promote {
-    /// The release, as printed by `deliver`
+    /// The release name that `deliver` printed
     pub(crate) release: String,
-    /// The environment
+    /// The environment to promote the release to
     #[arg(id = "name", value_name = "ENVIRONMENT")]
     pub(crate) environment: String,
-    /// The reason for the promotion
+    /// The reason to record in the environment's log
     #[arg(long, value_name = "TEXT", default_value = "promoted by hand")]
     pub(crate) reason: String,
-    /// Also allow this one change during a freeze or outside the windows, in an environment without approvals
+    /// Bypass freezes and deployment windows for this release (only in environments that require no approvals)
     #[arg(long)]
     pub(crate) exception: bool,
     #[command(flatten)]
@@ -149,10 +153,10 @@ Use this for operations that a release cannot express, such as `snapshot restore
 approvals as a release, and ends when they expire. After that, `deliver` reverts manual changes to the document.
 
 Example:
-  vaultyard approve maintenance --reason \"restore of Monday\" --valid-for 1h
+  vaultyard approve maintenance --reason \"restore the Monday snapshot\" --valid-for 1h
   vaultyard maintenance production")]
 pub(crate) struct Maintenance {
-    /// The environment
+    /// The protected environment to allow manual changes in
     #[arg(id = "name", value_name = "ENVIRONMENT")]
     pub(crate) environment: String,
 }
@@ -160,19 +164,20 @@ pub(crate) struct Maintenance {
 /// Arguments of `rollback`.
 #[derive(Args)]
 #[command(after_help = "\
-Applies the previous document again. Use it also to undo a frozen rollout. Running it again undoes the rollback.
+Reapplies the previous document, which also undoes a frozen rollout. Running it a second time undoes the rollback.
 
-Once a newer minor version has been the leader, the old version cannot read the data. --restore then stops the servers, restores the \
-snapshot taken before the upgrade, and starts the old version. Everything written since is lost.
+Once a server with a newer minor version has been the leader, the old version cannot read the data. In that case, \
+--restore stops the servers, restores the snapshot taken before the upgrade, and starts the old version. All data \
+written after that snapshot is lost.
 
-Given an environment of a pipeline, it returns to RELEASE, or to the last release that was verified there.
+With ENVIRONMENT, rolls that pipeline environment back to RELEASE, or to the last release that was verified there.
 
 Examples:
   vaultyard rollback -f vaultyard.yaml
   vaultyard rollback --restore
   vaultyard rollback production")]
 pub(crate) struct Rollback {
-    /// An environment of a pipeline
+    /// The pipeline environment to roll back; omit it for a cluster outside a pipeline
     #[arg(id = "name", value_name = "ENVIRONMENT")]
     pub(crate) environment: Option<String>,
     /// The release to return to [default: the last one verified in that environment]
@@ -183,7 +188,7 @@ pub(crate) struct Rollback {
     /// Also restore the snapshot from before the upgrade, if the old version cannot read the data
     #[arg(long)]
     pub(crate) restore: bool,
-    /// Show what --restore would lose, and change nothing
+    /// Show what data --restore would discard, without changing anything
     #[arg(long, requires = "restore")]
     pub(crate) dry_run: bool,
     #[command(flatten)]
@@ -202,7 +207,7 @@ pub(crate) struct History {
 /// Subcommands of `history`.
 #[derive(Subcommand)]
 pub(crate) enum HistoryCommand {
-    /// Verify that the logs have not been modified, and print the head of each
+    /// Verify that the logs have not been modified, and print the digest of each log's last entry (its head)
     #[command(after_help = "\
 Each log entry contains the digest of the previous one. Truncation can be detected only against an earlier head, so record the head \
 elsewhere, for example as a git tag.
@@ -210,10 +215,10 @@ elsewhere, for example as a git tag.
 Example:
   vaultyard history verify --environment production --expect sha256:...")]
     Verify {
-        /// A previously printed head that must still be in the log
+        /// Fail unless the log still contains this head, which an earlier run printed
         #[arg(long, value_name = "HEAD", requires = "environment")]
         expect: Option<String>,
     },
-    /// Sign the logs as they are, after adding spec.signing or removing the key that signed them
+    /// Sign the existing logs, after you add spec.signing or remove the key that signed them
     Sign,
 }

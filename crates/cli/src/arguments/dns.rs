@@ -19,25 +19,25 @@ pub(crate) struct Dns {
 /// Subcommands of `dns`.
 #[derive(Subcommand)]
 pub(crate) enum DnsCommand {
-    /// Approve a bulk deletion of records
+    /// Approve a bulk deletion of DNS records (Kubernetes)
     #[command(after_help = "\
-Deleting more than 10 records, or more than a third of six or more, requires approval. `vaultyard dns` shows the pending deletions \
-and their hash. The approval applies only to those deletions.")]
+Approval is required to delete more than 10 records, or more than a third of the records if there are at least six. \
+`vaultyard dns` shows the pending deletions and their hash. The approval applies only to those deletions.")]
     Approve {
-        /// The hash of the deletions
+        /// The hash of the pending deletions, as `vaultyard dns` shows it
         hash: String,
     },
     /// Show how a zone would change, without contacting the provider
     #[command(after_help = "\
-The desired records are a JSON list: [{\"name\", \"type\", \"targets\": [...], \"ttl\", \"resource\"}]. Records that \
-others own are never changed. Ownership records are compatible with external-dns, so this also previews a migration \
-from it.
+The desired records are a JSON list: [{\"name\", \"type\", \"targets\": [...], \"ttl\", \"resource\"}]. Records \
+with another owner are never changed. Ownership records are compatible with external-dns, so this also \
+previews a migration from external-dns.
 
 Example:
   dig @ns1.example.com example.com axfr > zone
   vaultyard dns plan --zone-file zone --desired desired.json --owner prod --policy upsert-only")]
     Plan(DnsPlan),
-    /// Show the ownership record of a name
+    /// Generate the TXT ownership record for a DNS record, without querying DNS
     Ownership(DnsOwnership),
 }
 
@@ -50,13 +50,13 @@ pub(crate) struct DnsPlan {
     /// The name of the zone, if the file does not specify it
     #[arg(long, value_name = "NAME")]
     pub(crate) origin: Option<String>,
-    /// The desired records
+    /// The JSON file with the desired records
     #[arg(long, value_name = "FILE")]
     pub(crate) desired: PathBuf,
-    /// The owner ID
+    /// The owner ID that marks records as yours (external-dns: --txt-owner-id)
     #[arg(long, value_name = "ID")]
     pub(crate) owner: String,
-    /// Which changes are allowed
+    /// The kinds of change to allow
     #[arg(long, value_enum)]
     pub(crate) policy: DnsPolicy,
     #[command(flatten)]
@@ -68,27 +68,27 @@ pub(crate) struct DnsPlan {
 /// The kinds of change that are allowed.
 #[derive(Clone, Copy, ValueEnum)]
 pub(crate) enum DnsPolicy {
-    /// New records only
+    /// Create records, but never update or delete them
     CreateOnly,
-    /// New and changed records
+    /// Create and update records, but never delete them
     UpsertOnly,
-    /// New, changed and removed records
+    /// Create, update and delete records
     Sync,
 }
 
 /// Arguments of `dns ownership`.
 #[derive(Args)]
 pub(crate) struct DnsOwnership {
-    /// The name of the record
+    /// The name of the owned DNS record
     #[arg(long, value_name = "NAME")]
     pub(crate) name: String,
     /// The record type: A, AAAA, CNAME or TXT
     #[arg(long = "type", value_name = "TYPE")]
     pub(crate) kind: String,
-    /// The owner ID
+    /// The owner ID to write into the ownership record (external-dns: --txt-owner-id)
     #[arg(long, value_name = "ID", default_value = "default")]
     pub(crate) owner: String,
-    /// The resource that the record belongs to, for example ingress/vault/vault
+    /// The Kubernetes resource that the record belongs to, for example ingress/vault/vault
     #[arg(long, value_name = "RESOURCE", default_value = "")]
     pub(crate) resource: String,
     #[command(flatten)]

@@ -31,21 +31,21 @@ Examples:
     #[command(after_help = "\
 The image is matched against the advisories on this machine. Fetch them with `vaultyard images advisories update`.")]
     Scan(OneImage<Findings>),
-    /// Check an image against the document's policy (exit code 5: refused)
+    /// Check an image against the image policy; exit with 5 if it is refused
     #[command(after_help = "\
-Without spec.images.policy, the default policy applies: no vulnerability above `medium` that has a fix, \
-and none that is known to be exploited.")]
+Without spec.images.policy, the default policy applies: it refuses images with a fixable vulnerability above \
+`medium`, or with one that is known to be exploited.")]
     Check {
         #[command(flatten)]
         image: OneImage<Findings>,
-        /// The document with the policy [default: ./vaultyard.yaml if it exists]
+        /// The cluster document that contains the policy [default: ./vaultyard.yaml if it exists]
         #[arg(long, short, value_name = "FILE")]
         file: Option<PathBuf>,
     },
-    /// Check the images that a cluster on Kubernetes runs against its policy (exit code 5: refused)
+    /// Check a cluster's running images against its policy; exit with 5 if one is refused (Kubernetes)
     #[command(after_help = "\
-New vulnerabilities are published after images are deployed. With spec.images.watch, and on one machine, the ImagesAllowed \
-condition in `vaultyard status` reports them automatically.
+Finds vulnerabilities that were published after the images were deployed. The ImagesAllowed condition in \
+`vaultyard status` reports them automatically for a local cluster, and on Kubernetes if spec.images.watch is set.
 
 Example:
   vaultyard images advisories update && vaultyard images running --target kubernetes")]
@@ -70,10 +70,10 @@ Example:
 /// Arguments of `images mirror`.
 #[derive(Args)]
 pub(crate) struct Mirror {
-    /// The image: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
+    /// The image to copy: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
     #[arg(value_name = "SOURCE")]
     pub(crate) source: ImageName,
-    /// The destination, in the same format
+    /// The destination, in the same format as SOURCE
     #[arg(id = "to", value_name = "TARGET")]
     pub(crate) target: ImageName,
     /// Copy only this platform, for example linux/amd64; can be repeated [default: all]
@@ -131,7 +131,7 @@ pub(crate) struct OneImage<O: Args> {
     /// The image: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
     #[arg(value_name = "IMAGE")]
     pub(crate) image: ImageName,
-    /// The platform, for example linux/arm64 [default: this machine's]
+    /// The platform to select from the image, for example linux/arm64 [default: Linux on this machine's architecture]
     #[arg(long, value_name = "OS/ARCH")]
     pub(crate) platform: Option<Platform>,
     #[command(flatten)]
@@ -154,7 +154,7 @@ pub(crate) struct Registries {
 /// The `--advisories` option.
 #[derive(Args, Clone)]
 pub(crate) struct AdvisoryFolder {
-    /// The advisories directory [default: vaultyard/advisories in the cache directory]
+    /// The directory of the advisory database [default: vaultyard/advisories in the cache directory]
     #[arg(long = "advisories", value_name = "DIR", env = "VAULTYARD_ADVISORIES", help_heading = REGISTRIES)]
     pub(crate) folder: Option<PathBuf>,
 }
@@ -204,17 +204,17 @@ Examples:
         /// The sources: Go, Alpine, Debian, Ubuntu, "Red Hat", AlmaLinux, "Rocky Linux", crates.io, KEV, EPSS [default:
         /// those already fetched; initially Go, Debian, Alpine, crates.io, KEV and EPSS]
         sources: Vec<Source>,
-        /// A mirror of the OSV bucket
+        /// Fetch OSV advisories from this mirror instead of osv.dev
         #[arg(long, value_name = "URL")]
         from: Option<String>,
         #[command(flatten)]
         folder: AdvisoryFolder,
     },
-    /// Import advisories from a file: an export, an OSV all.zip, or a single advisory
+    /// Import advisories from an export file, an OSV all.zip, a single advisory, or a directory
     Import {
-        /// The file
+        /// The file or directory to import
         file: PathBuf,
-        /// Delete all other advisories of the sources in the file
+        /// Replace each imported source's advisories instead of merging
         #[arg(long)]
         replace: bool,
         #[command(flatten)]
@@ -222,7 +222,7 @@ Examples:
     },
     /// Export all advisories to one file, for an offline machine
     Export {
-        /// The file
+        /// The file to write
         file: PathBuf,
         #[command(flatten)]
         folder: AdvisoryFolder,

@@ -11,10 +11,10 @@ use super::Output;
 pub(crate) enum Keys {
     /// Check that all unseal keys are stored and can be decrypted
     #[command(after_help = "\
-The stored record alone does not show that the keys belong to this cluster. With --restore, a threshold of them also \
-unseals a temporary server restored from the newest snapshot, as in `snapshot verify --restore`.")]
+Decrypting the keys does not prove that they can unseal this cluster. To test that, --restore uses them to unseal a \
+temporary server restored from the newest snapshot. On Kubernetes, use `snapshot verify --restore` instead.")]
     Verify {
-        /// Also unseal a temporary server with them, using the newest snapshot
+        /// Also test the keys by unsealing a temporary server restored from the newest snapshot (local clusters only)
         #[arg(long)]
         restore: bool,
         #[command(flatten)]
@@ -22,18 +22,18 @@ unseals a temporary server restored from the newest snapshot, as in `snapshot ve
     },
     /// Export unseal keys, each encrypted for its holder
     #[command(after_help = "\
-The shares are assigned to the recipients in turn. Nothing is printed in plaintext.
+The keys are assigned to the recipients round-robin. Nothing is printed in plaintext.
 
 Example:
   vaultyard keys export --shares 3 --recipient age1... --recipient age1... --recipient age1...")]
     Export {
-        /// The number of unseal keys
+        /// The number of unseal keys to export
         #[arg(long, value_name = "N")]
         shares: u8,
-        /// An age recipient (age1...); repeat it for each holder
+        /// The age public key (age1...) of a holder; repeat it for each holder
         #[arg(long = "recipient", required = true, value_name = "AGE")]
         recipients: Vec<String>,
-        /// Allow one holder to get enough keys to unseal a server
+        /// Allow a single holder to receive enough keys to unseal a server
         #[arg(long)]
         allow_threshold: bool,
     },
@@ -45,7 +45,7 @@ Previously exported shares no longer work.
 Example:
   vaultyard keys rekey --key-shares 7 --key-threshold 4")]
     Rekey {
-        /// The number of unseal keys [default: unchanged]
+        /// The number of unseal keys to generate [default: unchanged]
         #[arg(long = "key-shares", value_name = "N")]
         shares: Option<u8>,
         /// The number of keys required to unseal a server [default: unchanged]
@@ -69,11 +69,11 @@ there once the cluster is ready with the new store.
 Example:
   vaultyard keys copy -f vaultyard.yaml")]
     Copy {
-        /// The document that specifies the new store
+        /// The cluster document that specifies the new key store
         #[arg(short, long, value_name = "FILE")]
         file: PathBuf,
     },
-    /// Take over the unseal keys of a cluster that vault-init set up
+    /// Import the unseal keys of a cluster that vault-init initialised
     #[command(after_help = "\
 The objects written by vault-init are not changed. The document must store keys in a bucket, with an
 encryption other than local.
@@ -81,13 +81,13 @@ encryption other than local.
 Example:
   vaultyard keys take-over -f vaultyard.yaml --bucket old-keys --kms-key projects/P/locations/L/keyRings/R/cryptoKeys/K --threshold 3")]
     TakeOver(TakeOver),
-    /// Take over the stores of a cluster that no longer exists
+    /// Take ownership of the key store, snapshot store and data bucket of a cluster that no longer exists
     #[command(after_help = "\
 The key store, the snapshot store and the data bucket each record which cluster owns them, and other clusters \
-refuse to use them. Run this after you have recovered a lost cluster in a new place. If the former owner still \
-runs, it can no longer rekey or delete old snapshots.")]
+refuse to use them. Run this after you have recovered a lost cluster in a new place. If the former owner is still \
+running, it can no longer rekey or delete old snapshots.")]
     Adopt {
-        /// The document, on this machine [default: ./vaultyard.yaml, else the cluster's own document]
+        /// The document of a local cluster [default: ./vaultyard.yaml, else the cluster's stored document]
         #[arg(short, long, value_name = "FILE")]
         file: Option<PathBuf>,
         /// Skip the confirmation prompt by giving the cluster's name
@@ -96,8 +96,8 @@ runs, it can no longer rekey or delete old snapshots.")]
     },
     /// Restore Vaultyard's own auth method, roles, policies and KV mount
     #[command(after_help = "\
-Use it when `vaultyard status` reports that one of them is missing. It generates a root token from the \
-stored unseal keys, writes them again, and revokes the token. Nothing else in the cluster changes.")]
+Use this when `vaultyard status` reports that one of these is missing. It generates a root token from the stored \
+unseal keys, recreates these items, and revokes the token. Nothing else in the cluster changes.")]
     RepairLogin,
     /// Generate a root token from the stored unseal keys, to recover lost access
     GenerateRoot {
@@ -110,13 +110,13 @@ stored unseal keys, writes them again, and revokes the token. Nothing else in th
 /// Arguments of `keys take-over`.
 #[derive(Args)]
 pub(crate) struct TakeOver {
-    /// The document of the cluster
+    /// The cluster document, which specifies the key store to import into
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: PathBuf,
-    /// The bucket that vault-init wrote to
+    /// The Cloud Storage bucket in which vault-init stored the keys
     #[arg(long, value_name = "BUCKET")]
     pub(crate) bucket: String,
-    /// The full name of the Cloud KMS key that it used
+    /// The resource name of the Cloud KMS key that vault-init encrypted them with
     #[arg(long, value_name = "KEY")]
     pub(crate) kms_key: String,
     /// The key threshold of the cluster, as `vault status` shows it

@@ -27,8 +27,8 @@ Examples:
     },
     /// Change the cluster to match the settings, after showing the plan
     #[command(after_help = "\
-Pass all settings files of the cluster: an item that an earlier apply created, and that these files do not declare, \
-is deleted. Mounts, keys, issuers and namespaces are deleted only if `remove` names them.")]
+Pass all of the cluster's settings files: previously applied items that these files no longer declare are deleted. \
+Mounts, keys, issuers and namespaces are deleted only if they are listed under `remove`.")]
     Apply {
         #[command(flatten)]
         files: SettingsFiles,
@@ -44,7 +44,7 @@ is deleted. Mounts, keys, issuers and namespaces are deleted only if `remove` na
         #[arg(long, short, value_name = "FILE")]
         file: Option<PathBuf>,
     },
-    /// Translate a Bank-Vaults configuration, and print the document
+    /// Convert a Bank-Vaults configuration to a settings document, and print it
     Convert {
         /// A file with `externalConfig`: on its own, in a Vault resource, or in a ConfigMap
         #[arg(long, short, value_name = "FILE")]
@@ -52,7 +52,7 @@ is deleted. Mounts, keys, issuers and namespaces are deleted only if `remove` na
     },
     /// List the roles, users and groups that have a capability on a path
     #[command(after_help = "\
-Without --file, the answer comes from the running cluster.
+Without --file, this command queries the running cluster instead of reading spec.settings.
 
 Examples:
   vaultyard settings who-can read secret/data/shop/db
@@ -83,7 +83,7 @@ pub(crate) struct SettingsFiles {
     /// A file or directory with VaultSettings documents; can be repeated [default: spec.settings of ./vaultyard.yaml]
     #[arg(long = "file", short = 'f', value_name = "FILE")]
     pub(crate) paths: Vec<PathBuf>,
-    /// A file that is merged into the settings
+    /// An overlay file to merge into the settings from --file
     #[arg(long, value_name = "FILE", requires = "paths")]
     pub(crate) overlay: Option<PathBuf>,
     /// The cluster's document, which `--environment` sets.

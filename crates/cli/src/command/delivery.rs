@@ -28,7 +28,7 @@ use crate::arguments::{Common, Format, Maintenance, Promote, Rollback};
 use crate::output;
 use crate::shell::SameCluster;
 
-/// `vaultyard promote`
+/// Runs `vaultyard promote`.
 pub(super) async fn promote(common: &Common, arguments: &Promote) -> Result<ExitCode, Failure> {
     let (pipeline, folder) = known(common).await?;
     let release = folder.named(&arguments.release)?;
@@ -48,7 +48,7 @@ pub(super) async fn promote(common: &Common, arguments: &Promote) -> Result<Exit
     report::end(common, ending.await?, Format::Table, &mut None)
 }
 
-/// `vaultyard rollback ENVIRONMENT`
+/// Runs `vaultyard rollback ENVIRONMENT`.
 pub(super) async fn roll_back(
     common: &Common,
     environment: &str,
@@ -96,7 +96,7 @@ pub(super) async fn roll_back(
     Ok(ExitCode::SUCCESS)
 }
 
-/// `vaultyard maintenance`
+/// Runs `vaultyard maintenance`.
 pub(super) async fn maintenance(
     common: &Common,
     arguments: &Maintenance,
@@ -111,7 +111,7 @@ pub(super) async fn maintenance(
     Ok(ExitCode::SUCCESS)
 }
 
-/// `vaultyard down --all`
+/// Runs `vaultyard down --all`.
 pub(super) async fn down(common: &Common) -> Result<ExitCode, Failure> {
     let (_, folder) = known(common).await?;
     for name in folder.environments()? {
@@ -142,7 +142,7 @@ fn directory(file: &Path) -> PathBuf {
     file.parent().map(Path::to_owned).unwrap_or_default()
 }
 
-/// Names the user for the log: the one who started the CI job, else Git's, else the one who is logged in.
+/// Identifies the operator for the log: the user who started the CI job, else the Git user, else the OS user.
 fn operator(common: &Common, reason: &str) -> Operator {
     let first = |names: &[&str]| names.iter().find_map(|name| system::variable(name));
     let name = first(&["GITLAB_USER_EMAIL", "GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR"])
@@ -152,7 +152,7 @@ fn operator(common: &Common, reason: &str) -> Operator {
     Operator { name, reason: reason.to_owned() }
 }
 
-/// Adds the user's options to the commands in hints.
+/// A progress reporter that adds the user's global options to suggested commands, so that they can be pasted.
 struct Pasteable(SameCluster, Progress);
 
 impl Show for Pasteable {

@@ -38,7 +38,7 @@ pub(super) async fn run(common: &Common, arguments: &Plan) -> Result<ExitCode, F
     Ok(detailed_exit_code(arguments.detailed_exitcode && has_changes))
 }
 
-/// `plan --output json`
+/// The output of `plan --output json`.
 #[derive(Serialize)]
 struct WholePlan<'a> {
     #[serde(flatten)]

@@ -23,7 +23,7 @@ use crate::arguments::{Common, Run};
 use crate::command::up::summary;
 use crate::{environment, output};
 
-/// Added to the signal number to form the exit code of a killed process, as shells do.
+/// The offset that shells add to a signal number to form the exit code of a killed process.
 const BY_SIGNAL: i32 = 128;
 
 pub(super) async fn run(common: &Common, arguments: &Run) -> Result<ExitCode, Failure> {

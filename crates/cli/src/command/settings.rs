@@ -135,7 +135,7 @@ async fn show_plan(
     Ok((plan, secrets))
 }
 
-/// Creates a file. An existing one may be the only copy of hand-written settings.
+/// Creates a file without overwriting: an existing one may be the only copy of hand-written settings.
 fn create(file: &Path, text: &str) -> Result<(), Failure> {
     let written = std::fs::File::create_new(file).and_then(|mut it| it.write_all(text.as_bytes()));
     written.map_err(|error| {

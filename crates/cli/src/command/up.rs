@@ -15,8 +15,8 @@ use super::interruptible;
 use super::settings::included::Included;
 use crate::arguments::{Common, Up};
 
-/// Returns the settings that this process applies once the cluster is ready. The command that has started a background
-/// process does that itself, so that its exit code includes the result.
+/// Returns the settings to apply once the cluster is ready. With `--detach`, the parent process applies them instead of
+/// the background process, so that its exit code reflects the result.
 async fn settings(
     common: &Common,
     arguments: &Up,
@@ -28,8 +28,8 @@ async fn settings(
     Included::read(common, arguments.document.file.as_deref(), cluster).await
 }
 
-/// Waits for the host name and its certificate while they make progress. The cluster is ready without them, so what
-/// blocks them is only a warning.
+/// Waits for the DNS record and the certificate while they make progress. The cluster is ready without them, so a
+/// timeout is only a warning.
 async fn published(
     admin: &dyn ClusterAdmin,
     cluster: &Cluster,

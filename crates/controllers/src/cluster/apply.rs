@@ -27,7 +27,7 @@ use crate::{autopilot, volumes};
 
 /// The delay after a failed attempt.
 const TRY_AGAIN: Duration = Duration::from_secs(2);
-/// The longest that creating the proxies waits for a leader.
+/// The maximum time to wait for a leader before creating the proxies.
 const FIRST_LEADER: Duration = Duration::from_secs(15);
 
 /// A managed object and its reconcile state.
@@ -162,8 +162,8 @@ async fn is_missing(context: &Context, kept: &ManagedObject) -> bool {
     matches!(context.api.get(&kept.reference).await, Ok(None))
 }
 
-/// Returns whether the object is as the last apply left it. Applying it again would never end under a webhook that
-/// changes it on every write. This reads the object, because the watch may still be reporting earlier writes.
+/// Returns whether the object is unchanged since the last apply. This prevents an endless apply loop with a webhook
+/// that mutates every write. Reads the object directly, because the watch may lag.
 async fn is_as_written(context: &Context, kept: &ManagedObject) -> bool {
     let Some(written) = &kept.written else { return false };
     let now = context.api.get(&kept.reference).await;

@@ -33,9 +33,9 @@ use crate::leader_election::Context;
 use crate::rollout::{NOT_CREATED, server_image};
 use crate::sites;
 
-/// Kubelet and the unsealer record the same exit at most this far apart.
+/// The maximum difference between the times that kubelet and the unsealer record for the same exit.
 const SAME_EXIT: SignedDuration = SignedDuration::from_secs(3);
-/// How long reading a node may delay the status.
+/// The timeout for reading a node.
 const NODE_TIMEOUT: Duration = Duration::from_millis(800);
 
 /// A watched object.
@@ -88,7 +88,7 @@ pub(super) struct Scene<'a> {
     pods: BTreeMap<ServerName, Value>,
     /// The nodes whose zones have yet to be read, by server.
     unlocated: BTreeMap<ServerName, String>,
-    /// The StatefulSet.
+    /// The servers' StatefulSet.
     servers: Option<Value>,
     /// The image of each server.
     pub(super) images: BTreeMap<ServerName, String>,

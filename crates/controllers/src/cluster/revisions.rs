@@ -15,7 +15,7 @@ pub(super) struct Pod {
     pub(super) uid: String,
     /// The node that it runs on.
     pub(super) node: Option<String>,
-    /// How it differs from the template: in the server image, which is assumed to be another version, or otherwise.
+    /// How the pod differs from the template, if at all. A different server image is treated as a version change.
     pub(super) stale: Option<Stale>,
 }
 

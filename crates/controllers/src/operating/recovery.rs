@@ -34,7 +34,7 @@ const ALL_COME: Duration = Duration::from_secs(180);
 const UNSEALED: Duration = Duration::from_secs(60);
 
 impl OperationReconciler {
-    /// See [`loss::is_lost`].
+    /// Returns whether the cluster's data is lost, as determined by [`loss::is_lost`].
     pub(super) fn is_lost(&self) -> bool {
         let reported = declared::status(&self.declared.borrow());
         let said = |server: &ServerName| {

@@ -23,7 +23,7 @@ use super::load_balancer::IN_A_ROW;
 
 /// The port of the Service.
 const PORT: u16 = 443;
-/// Kubelet takes up to two minutes to deliver the account to the proxy pods.
+/// The timeout for the proxies to answer. Kubelet takes up to two minutes to deliver the account to their pods.
 const TIMEOUT: Duration = Duration::from_secs(180);
 const PAUSE: Duration = Duration::from_millis(500);
 const ANSWER: Duration = Duration::from_secs(5);

@@ -14,12 +14,12 @@ use super::addresses::{HostRecords, https_address};
 use crate::certificates::MANAGER;
 use crate::leader_election::Context;
 
-/// The number of consecutive correct responses, from arbitrary proxies, after which all count as updated.
+/// The number of consecutive correct responses after which all proxies are assumed to be updated.
 pub(super) const IN_A_ROW: u32 = 10;
 /// The label with the certificate's serial number. The cluster controller would remove an annotation.
 const SERIAL_LABEL: &str = "vaultyard.dev/certificate";
 
-/// What clients connect to.
+/// The Service, Ingress or Gateway that clients connect to.
 pub(super) struct LoadBalancer {
     api: Api,
     addresses: HostRecords,
@@ -62,7 +62,7 @@ impl LoadBalancer {
         Ok(())
     }
 
-    /// Changes the Ingress once per certificate. Without that, its controller still finds the Secret, but later.
+    /// Updates the Ingress once per certificate, so that its controller rereads the Secret sooner.
     async fn prompt(&self, serial: &str) {
         let Some(ingress) = &self.prompted else { return };
         let serial: String = serial.chars().filter(char::is_ascii_hexdigit).take(63).collect();

@@ -24,18 +24,18 @@ use super::addresses::{HostRecords, https_address};
 /// The interval between checks while the leader is reached, and while it is not.
 const IDLE_INTERVAL: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_secs(3);
-/// Long enough for a proxy to hold the request during an election.
+/// The request timeout. It allows for a proxy holding the request during an election.
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The reconciler for the `Reachable` condition.
 pub(super) struct Reachability {
     host: DnsName,
     addresses: HostRecords,
-    /// The request carries no secret, and only clients know which CAs they trust.
+    /// The TLS connector. It skips verification: the request carries no secret, and the clients' CAs are unknown.
     tls: TlsConnector,
 }
 
-/// The part of a `sys/health` response that tells a server from a default backend.
+/// The `sys/health` fields that distinguish a server from a default backend.
 #[derive(Deserialize)]
 struct Health {
     standby: bool,

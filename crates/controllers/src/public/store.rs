@@ -22,7 +22,7 @@ use super::load_balancer::LoadBalancer;
 use crate::certificates::MANAGER;
 use crate::leader_election::Context;
 
-/// The entry with the account.
+/// The Secret entry with the ACME account.
 const RECORD: &str = "record";
 /// The entries of a Secret of the type `kubernetes.io/tls`.
 const CHAIN: &str = "tls.crt";

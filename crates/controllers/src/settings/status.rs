@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-/// The longest message, in bytes. The errors of a large document can exceed the size limit of an object.
+/// The maximum message size, in bytes. A large document's errors could otherwise exceed the object size limit.
 const LONGEST_MESSAGE: usize = 8 << 10;
 
 /// The result of applying an object, with a message.

@@ -24,7 +24,7 @@ use crate::names;
 pub(super) struct Listeners {
     /// The DNS server.
     pub(super) dns: vaultyard_dns::Server,
-    /// `/metrics`
+    /// The listener for `/metrics`.
     pub(super) metrics: TcpListener,
     /// The metrics registry.
     pub(super) registry: Registry,

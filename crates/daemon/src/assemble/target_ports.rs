@@ -27,7 +27,7 @@ pub(super) struct TargetPorts {
     pub(super) prepared: Prepared,
     /// The clock.
     pub(super) clock: Arc<dyn Clock>,
-    /// Randomness.
+    /// The random number source.
     pub(super) random: Arc<dyn Random>,
     /// The key store and encryption.
     pub(super) key_storage: KeyStorage,
@@ -138,7 +138,7 @@ impl TargetPorts {
     }
 }
 
-/// The name is secret, so that no client can use the header to present a certificate without its key.
+/// Returns the client certificate header's name. It is secret, so that a client cannot forge the header.
 fn certificate_header(prepared: &Prepared) -> String {
     format!("Client-Cert-{}", prepared.authority.word("the header of clients' certificates"))
 }

@@ -33,7 +33,7 @@ pub enum AskError {
     Silent {
         /// The state directory.
         state: PathBuf,
-        /// The cause.
+        /// The underlying error.
         why: String,
     },
 }

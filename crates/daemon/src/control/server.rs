@@ -159,7 +159,7 @@ async fn exec_new_binary(end: &watch::Sender<Option<End>>) -> Response<Full<Byte
     end_by(end, End::ExecNewBinary)
 }
 
-/// Only the first kind of shutdown takes effect, so a caller that requests the other kind must retry.
+/// Requests a shutdown. Only the first kind requested takes effect, so a caller that requests the other must retry.
 fn end_by(end: &watch::Sender<Option<End>>, how: End) -> Response<Full<Bytes>> {
     let mut accepted = false;
     end.send_modify(|end| accepted = *end.get_or_insert(how) == how);

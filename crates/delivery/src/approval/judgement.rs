@@ -27,22 +27,22 @@ pub struct Accepted {
     pub principal: String,
     /// The SHA-256 fingerprint of their key, as ssh-keygen shows it.
     pub fingerprint: String,
-    /// Why they approved.
+    /// The approver's reason.
     pub reason: String,
     /// The expiry: the earliest limit of the statement, the policy and the key.
     pub until: Timestamp,
 }
 
-/// An approval that does not count.
+/// An approval that was not accepted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refused {
     /// The owner of the claimed key, or its fingerprint if it is not listed. The signer's identity is not verified.
     pub who: String,
-    /// Why it does not count.
+    /// The reason why it was not accepted.
     pub why: Refusal,
 }
 
-/// Why an approval does not count.
+/// The reason why an approval is not accepted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The statement is invalid or was edited.
@@ -91,7 +91,7 @@ pub enum Refusal {
     /// The key was not valid when it signed, or is not valid now.
     #[error("its key is not valid at this time (line {line} of the approvers file)")]
     KeyNotValid {
-        /// The line of the key.
+        /// The key's line number in the approvers file.
         line: usize,
     },
     /// The key is restricted to other namespaces.
@@ -99,7 +99,7 @@ pub enum Refusal {
         "its key may not sign for the namespace {NAMESPACE} (line {line} of the approvers file)"
     )]
     KeyNotForApprovals {
-        /// The line of the key.
+        /// The key's line number in the approvers file.
         line: usize,
     },
     /// The statement names a person to whom the key does not belong.
@@ -107,7 +107,7 @@ pub enum Refusal {
     OtherPrincipal {
         /// The claimed principal.
         principal: String,
-        /// The line of the key.
+        /// The key's line number in the approvers file.
         line: usize,
     },
     /// The key's line has only wildcard principals.
@@ -115,7 +115,7 @@ pub enum Refusal {
         "line {line} of the approvers file has only name patterns, so its key identifies no approver"
     )]
     NobodyNamed {
-        /// The line of the key.
+        /// The key's line number in the approvers file.
         line: usize,
     },
     /// Self-approval is not allowed.

@@ -28,10 +28,10 @@ pub enum SignError {
     /// The statement is invalid.
     #[error("cannot sign an invalid statement")]
     Statement(#[from] StatementError),
-    /// The key is locked.
+    /// The key is protected by a passphrase.
     #[error("the SSH key is encrypted; decrypt it with its passphrase first")]
     Encrypted,
-    /// The key is in a device that OpenSSH talks to.
+    /// The key is hardware-backed, which requires OpenSSH.
     #[error(
         "cannot sign with a hardware key directly; run ssh-keygen -Y sign -n {NAMESPACE} -f KEY STATEMENT"
     )]

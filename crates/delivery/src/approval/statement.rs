@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::canonical::{self, Digest};
 
-/// The format of statements that this version writes and reads.
+/// The format version of approval statements.
 pub const FORMAT: u8 = 1;
-/// The maximum size of a statement.
+/// The maximum statement size, in bytes.
 const MOST_BYTES: usize = 16 * 1024;
 const MOST_CHARACTERS_OF_REASON: usize = 500;
 
@@ -35,10 +35,10 @@ pub struct Statement {
 /// An invalid statement.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StatementError {
-    /// It is too long.
+    /// The statement exceeds the size limit.
     #[error("the statement has {bytes} bytes; at most {MOST_BYTES} are allowed")]
     TooLong {
-        /// The actual size.
+        /// The actual size, in bytes.
         bytes: usize,
     },
     /// Another version of Vaultyard wrote it.
@@ -46,7 +46,7 @@ pub enum StatementError {
         "the statement has format {found}, but this version of Vaultyard supports only {FORMAT}"
     )]
     Format {
-        /// Its format.
+        /// The statement's format version.
         found: u64,
     },
     /// The text is malformed or incomplete.
@@ -75,7 +75,7 @@ pub enum StatementError {
         /// The field name.
         field: &'static str,
     },
-    /// The approval is never valid.
+    /// The expiry is not after the creation time.
     #[error("the approval's expiry ({until}) must be after its creation ({made})")]
     Times {
         /// The creation time.
@@ -89,7 +89,7 @@ impl Statement {
     /// Returns the canonical text to sign, without a trailing newline.
     ///
     /// # Errors
-    /// When [`Statement::read`] would refuse it.
+    /// Fails if the statement is invalid, so that [`Statement::read`] would refuse it.
     pub fn text(&self) -> Result<String, StatementError> {
         self.check()?;
         let text = canonical::text(self).map_err(|error| no_statement(&error))?;

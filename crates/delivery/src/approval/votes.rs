@@ -10,7 +10,7 @@ use crate::approvers::Approvers;
 use crate::canonical::Digest;
 use crate::release::Policy;
 
-/// What an approver says about a release.
+/// An approver's decision on a release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Vote {
     /// It may be deployed.
@@ -35,15 +35,15 @@ impl Vote {
 
 /// The statements about one release in one environment.
 pub struct Votes<'a> {
-    /// The release.
+    /// The digest of the release.
     pub release: &'a Digest,
-    /// The environment.
+    /// The name of the environment.
     pub environment: &'a str,
-    /// The policy that says who may vote.
+    /// The policy that specifies who may vote.
     pub policy: &'a Policy,
     /// All approvals, including void ones, which still lift an earlier rejection.
     pub approvals: Vec<Signed>,
-    /// The exceptions.
+    /// The signed exceptions from freezes and windows.
     pub exceptions: Vec<Signed>,
     /// The rejections. They do not expire.
     pub rejections: Vec<Signed>,

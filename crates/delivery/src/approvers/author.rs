@@ -1,4 +1,4 @@
-//! Compares the name of an author with that of an approver. In doubt they match, which only withholds an approval.
+//! Compares an author's name with an approver's. Ambiguous names match, which at worst withholds an approval.
 
 /// The forms of one person's name.
 pub(super) struct Name {

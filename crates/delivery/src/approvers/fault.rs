@@ -8,9 +8,9 @@ pub(super) const MOST_BYTES_OF_NAMES: usize = 1024;
 /// An error and its line number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LineError {
-    /// Its number, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// What is wrong.
+    /// The error in that line.
     pub what: LineFault,
 }
 
@@ -23,7 +23,7 @@ impl fmt::Display for LineError {
 /// An error in a line.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LineFault {
-    /// Control characters could manipulate a terminal.
+    /// The line contains a control character, which could manipulate a terminal.
     #[error("it contains a control character")]
     ControlCharacter,
     /// A quoted string is not closed.
@@ -54,16 +54,16 @@ pub enum LineFault {
          ecdsa-sha2-nistp384, ssh-rsa, or a hardware key"
     )]
     KeyType {
-        /// The type.
+        /// The unsupported key type.
         kind: String,
     },
-    /// It is too weak, or too slow.
+    /// The RSA key is too short to be secure, or too long to verify quickly.
     #[error("its RSA key has {bits} bits; 2048 to 8192 are supported")]
     RsaSize {
         /// The key size.
         bits: u32,
     },
-    /// `cert-authority`: keys that the file does not name could approve.
+    /// The line has `cert-authority`, which would let unlisted keys approve.
     #[error(
         "certificate authorities (cert-authority) are not supported; name the key of each approver"
     )]
@@ -77,25 +77,25 @@ pub enum LineFault {
          and names must not be separated by spaces"
     )]
     UnknownOption {
-        /// As it was written.
+        /// The unknown option's name.
         name: String,
     },
     /// The option was given before.
     #[error("the option {name} is given twice")]
     RepeatedOption {
-        /// Its name.
+        /// The option's name.
         name: &'static str,
     },
     /// The option has no value in quotes.
     #[error("the option {name} needs a value in quotes: {name}=\"...\"")]
     NoValue {
-        /// Its name.
+        /// The option's name.
         name: &'static str,
     },
     /// The value is not a valid time.
     #[error("invalid time {value:?}; use YYYYMMDD, YYYYMMDDHHMM or YYYYMMDDHHMMSS, with Z for UTC")]
     Time {
-        /// As it was written.
+        /// The invalid value.
         value: String,
     },
     /// The key is never valid.

@@ -9,7 +9,7 @@ use ssh_key::public::{EcdsaPublicKey, KeyData};
 use super::fault::{LineFault, MOST_BYTES_OF_NAMES};
 use super::patterns::Patterns;
 
-/// Shorter RSA keys are too weak (NIST SP 800-57); longer ones would make every signature slow to verify.
+/// The supported RSA key sizes. Shorter keys are too weak (NIST SP 800-57), and longer ones are slow to verify.
 const BITS_OF_RSA: std::ops::RangeInclusive<u32> = 2048..=8192;
 
 /// A key with its principals, validity period and namespaces.
@@ -25,7 +25,7 @@ pub(super) struct Line {
 /// Reads a line that is neither empty nor a comment.
 ///
 /// # Errors
-/// All errors in the line.
+/// Returns every error found in the line.
 pub(super) fn read(line: &str) -> Result<Line, Vec<LineFault>> {
     if line.contains(|c: char| c.is_control() && c != '\t') {
         return Err(vec![LineFault::ControlCharacter]);

@@ -1,4 +1,4 @@
-//! What is known about an environment: from its log, its approvers and its cluster.
+//! The known state of an environment, from its log, its approvals and its cluster.
 
 use jiff::Timestamp;
 

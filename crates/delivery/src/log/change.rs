@@ -1,4 +1,4 @@
-//! The decisions that count for an environment's current change.
+//! The decisions that apply to an environment's current change.
 //!
 //! A change starts when a release is proposed, and again after a rollback. Only the order of log entries decides what
 //! belongs to it, so a clock that jumps cannot revive a decision.

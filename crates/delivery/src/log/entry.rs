@@ -8,25 +8,25 @@ use crate::canonical::Digest;
 use crate::identity::Identity;
 use crate::source::Source;
 
-/// The format of the lines that are written here.
+/// The format version of release log entries.
 pub const FORMAT: u32 = 1;
 
 /// One line of a release log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// [`FORMAT`].
+    /// The format version; always [`FORMAT`].
     pub format: u32,
     /// The sequence number, from 1.
     pub sequence: u64,
-    /// The digest of the whole line before, without its newline. `None` in the first one.
+    /// The digest of the previous line, without its newline; `None` for the first entry.
     pub previous: Option<Digest>,
     /// When it was written.
     pub at: Timestamp,
     /// The environment that the log belongs to.
     pub environment: String,
-    /// The release that it is about.
+    /// The release that the event concerns, if any.
     pub release: Option<Digest>,
-    /// What happened.
+    /// The recorded event.
     pub event: Event,
     /// The SSH signature of the line without this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -39,9 +39,9 @@ pub struct Entry {
 pub enum Event {
     /// The release became the newest one. This starts a change, for which no earlier decision counts.
     Proposed(Box<Proposal>),
-    /// A later checkout had the same content, and showed more of its history.
+    /// A later checkout had the same content and a more complete history.
     SourceUpdated {
-        /// That checkout.
+        /// The later checkout.
         source: Source,
     },
     /// The release waits only for approvals, and for gates that follow them.
@@ -57,9 +57,9 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "is_default")]
         exception: bool,
     },
-    /// The environment is this cluster.
+    /// The identity of the environment's cluster was recorded.
     Located(Identity),
-    /// The environment left its cluster for this place.
+    /// The environment moved from its cluster to this location.
     Moved(Identity),
     /// The pipeline no longer manages the environment.
     Removed {
@@ -68,7 +68,7 @@ pub enum Event {
     },
     /// The cluster was stopped, changed or failing. Soak times start again at the next [`Event::Verified`].
     Unhealthy {
-        /// What was observed.
+        /// The observed problem.
         reason: String,
     },
     /// The cluster was started, or its release was applied again.
@@ -123,7 +123,7 @@ pub enum Event {
     },
     /// The release was tried on a copy of another environment, and passed.
     Rehearsed {
-        /// How often that environment had been rolled back. The rehearsal counts until the next time.
+        /// The original's rollback count at the time. Another rollback invalidates the rehearsal.
         #[serde(default, skip_serializing_if = "is_default")]
         rollbacks: u32,
     },
@@ -132,11 +132,11 @@ pub enum Event {
         /// The reason for the failure.
         reason: String,
     },
-    /// The environment was destroyed, as each rehearsal is in the end.
+    /// The environment was destroyed, which is the last step of every rehearsal.
     Destroyed,
     /// The approvers allowed manual changes to the environment.
     Maintenance {
-        /// The approvals.
+        /// The approvals of the maintenance.
         approvals: Vec<Approved>,
         /// The end of the maintenance period.
         until: Timestamp,
@@ -150,7 +150,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// See [`Event::Proposed`].
+/// The details of an [`Event::Proposed`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Proposal {
@@ -158,7 +158,7 @@ pub struct Proposal {
     pub number: u64,
     /// The digest of the release without its verdicts.
     pub content: Digest,
-    /// The checkout.
+    /// The checkout that the release was created from.
     pub source: Source,
     /// The ids of the approvals that were given for an earlier change.
     pub void: Vec<Digest>,
@@ -169,7 +169,7 @@ pub struct Proposal {
 }
 
 impl Event {
-    /// Its `kind` in JSON.
+    /// Returns the event's `kind` field in JSON.
     #[must_use]
     pub fn kind(&self) -> String {
         let json = serde_json::to_value(self).unwrap_or_default();

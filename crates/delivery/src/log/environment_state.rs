@@ -38,10 +38,10 @@ pub struct EnvironmentState {
     pub exists: bool,
 }
 
-/// See [`EnvironmentState::interrupted`].
+/// A step that was started but not completed; see [`EnvironmentState::interrupted`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Interrupted {
-    /// The release.
+    /// The release that was being deployed.
     pub release: Digest,
     /// The pending step.
     pub step: Step,
@@ -52,14 +52,14 @@ pub struct Interrupted {
 pub enum Step {
     /// Applying the release, including a rollback to it.
     Apply,
-    /// Its verification.
+    /// Running the release's checks.
     Verify,
 }
 
-/// See [`EnvironmentState::refused`].
+/// The reason why a release requires a manual promotion; see [`EnvironmentState::refused`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
-    /// What happened.
+    /// The kind of failure.
     pub cause: Cause,
     /// The reason recorded in the log.
     pub reason: String,

@@ -39,7 +39,7 @@ impl Entry {
     /// Returns the signed line, including the newline.
     ///
     /// # Errors
-    /// [`NotSigned`]
+    /// Fails with [`NotSigned`] if the entry cannot be serialised or the key cannot sign.
     pub fn signed(self, key: &PrivateKey) -> Result<String, NotSigned> {
         let signature = key.sign(NAMESPACE, HashAlg::Sha512, canonical::text(&self)?.as_bytes())?;
         let signature = Some(signature.to_pem(LineEnding::LF)?);
@@ -51,7 +51,7 @@ impl Approvers {
     /// Returns the key's owner, if the key may sign a line with this timestamp.
     ///
     /// # Errors
-    /// [`Untrusted::Stranger`]
+    /// Fails with [`Untrusted::Stranger`] if the signers file does not allow the key.
     pub fn signer(&self, key: &PublicKey, at: Timestamp) -> Result<&str, Untrusted> {
         let lines = self.lines_of(key.key_data());
         let mut valid =
@@ -65,7 +65,7 @@ impl Log {
     /// Verifies the log's signature and returns its signer, or `None` for an empty log.
     ///
     /// # Errors
-    /// [`Untrusted`]
+    /// Fails with [`Untrusted`] if the last line is unsigned, was modified, or is signed by an unauthorised key.
     pub fn signer<'a>(&self, signers: &'a Approvers) -> Result<Option<&'a str>, Untrusted> {
         let Some(mut last) = self.entries().last().cloned() else { return Ok(None) };
         let signature = last.signature.take().ok_or(Untrusted::Unsigned)?;

@@ -23,7 +23,7 @@ const MOST_LINKS: usize = 8;
 
 /// A DNS-01 challenge solver for one zone.
 pub struct DnsChallenges {
-    /// The zone.
+    /// The zone that holds the challenge records.
     pub zone: Arc<dyn DnsZone>,
     /// Its authoritative name servers.
     pub servers: NameServers,

@@ -13,7 +13,7 @@ use crate::registry::{Claim, EncryptError, TextKey};
 
 /// A zone wrapper that encrypts the ownership records it writes.
 pub struct Encrypted {
-    /// The zone.
+    /// The wrapped zone.
     pub zone: Arc<dyn DnsZone>,
     /// The encryption key.
     pub key: TextKey,

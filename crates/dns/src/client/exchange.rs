@@ -20,9 +20,9 @@ const DATAGRAM: Duration = Duration::from_secs(1);
 const DATAGRAMS: u32 = 3;
 /// The timeout for each TCP operation. A zone that needs longer is too large to work with.
 const CONNECTION: Duration = Duration::from_secs(30);
-/// The largest UDP response that is accepted.
+/// The maximum UDP response size, in bytes.
 const LARGEST_DATAGRAM: usize = 4_096;
-/// The largest zone that is read, in messages of up to 64 KiB.
+/// The maximum number of messages in a zone transfer, each of up to 64 KiB.
 const MOST_MESSAGES: usize = 4_096;
 
 /// An error exchanging messages with a DNS server.
@@ -31,7 +31,7 @@ pub enum ExchangeError {
     /// The server's name does not resolve, or the server does not respond.
     #[error("no response from {server}")]
     Silent {
-        /// The server.
+        /// The server's address.
         server: Address,
         /// The OS error.
         source: io::Error,
@@ -39,9 +39,9 @@ pub enum ExchangeError {
     /// The response is invalid or does not match the request.
     #[error("invalid response from {server}")]
     Answer {
-        /// The server.
+        /// The server's address.
         server: Address,
-        /// What is wrong with it.
+        /// The protocol error.
         source: ProtoError,
     },
 }

@@ -24,7 +24,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 /// The authoritative name servers of one zone.
 #[derive(Clone)]
 pub struct NameServers {
-    /// The zone.
+    /// The zone that the servers are authoritative for.
     pub zone: Arc<dyn DnsZone>,
     /// One known name server, used to discover the others.
     pub first: Option<Address>,
@@ -37,7 +37,7 @@ pub struct NameServers {
 /// One name server's answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// The server.
+    /// The name server's address.
     pub server: Address,
     /// The record values, sorted, or the error.
     pub values: Result<BTreeSet<String>, String>,

@@ -39,7 +39,7 @@ pub struct PowerDns {
     id: Mutex<Option<String>>,
     /// The cached zone and its serial number.
     known: Mutex<Option<(u64, Arc<[RecordSet]>)>>,
-    /// The sets in it that have a disabled record. Only a read of the whole zone returns those.
+    /// The record sets that have a disabled record. The API returns these only when the whole zone is read.
     disabled: Mutex<Option<BTreeSet<(RecordName, RecordKind)>>>,
 }
 
@@ -77,7 +77,7 @@ impl PowerDns {
     /// Creates a client for the zone that contains `below`, using the API at `address`.
     ///
     /// # Errors
-    /// [`NoClient`]
+    /// Fails if the HTTPS client cannot be created.
     pub fn new(address: Web, key: Secret, below: DnsName) -> Result<Self, NoClient> {
         let http = reqwest::Client::builder()
             .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
@@ -165,7 +165,7 @@ impl PowerDns {
         }
     }
 
-    /// The API replaces and deletes whole sets, which would take their disabled records along.
+    /// Fails if a change affects a set with a disabled record, because the API replaces and deletes whole sets.
     async fn refuse_disabled(&self, change: &ZoneChange) -> Result<(), ZoneError> {
         let disabled = || self.disabled.lock().unwrap_or_else(PoisonError::into_inner);
         if disabled().is_none() {

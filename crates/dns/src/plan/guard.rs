@@ -4,7 +4,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 
 use super::{Plan, Withheld};
 
-/// Deleting more records than this needs approval.
+/// The maximum number of records that can be deleted without approval.
 const MOST: usize = 10;
 /// With at least this many owned records, deleting more than a third also needs approval.
 const FEW: usize = 6;

@@ -95,7 +95,7 @@ impl Row<'_, '_> {
         self.step.delete.push(now.clone());
     }
 
-    /// Writes the ownership record of a record that does not change, if it must name our instance.
+    /// Rewrites an unchanged record's ownership record if it must identify this instance.
     fn restate(&mut self, now: &RecordSet) {
         let naming = self.rules.naming;
         let Some((claim, found)) = self.present.claim(self.name, now.kind, naming) else { return };
@@ -234,7 +234,7 @@ fn winner<'a>(candidates: &[&'a Wanted], resource: Option<&str>) -> &'a Wanted {
     same.unwrap_or(sorted[0])
 }
 
-/// Fewer values first, then addresses before names.
+/// Compares candidates: fewer values sort first, then addresses before host names.
 fn smaller(one: &BTreeSet<String>, other: &BTreeSet<String>) -> Ordering {
     let differing = one.iter().zip(other).find(|(one, other)| one != other);
     one.len().cmp(&other.len()).then_with(|| match differing {

@@ -1,4 +1,4 @@
-//! Decides whether a record is ours.
+//! Determines whether this cluster owns a record.
 //!
 //! Clusters of the same name have the same default owner id, so an ownership record also names the
 //! cluster instance that wrote it.
@@ -6,31 +6,32 @@
 use super::Rules;
 use crate::registry::Claim;
 
-/// In place of an instance id: the cluster was destroyed, and left the record to its successor.
+/// The placeholder instance id for a record that a destroyed cluster released to its successor.
 const RELEASED: &str = "released";
 
 /// The cluster instance that a plan is for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Instance {
-    /// Its id.
+    /// The unique instance id.
     pub id: String,
-    /// Whether a record with our owner id is ours even if it names no instance. That is so for an
-    /// owner id that the user chose, as when Vaultyard takes over from external-dns.
+    /// Whether a matching owner id proves ownership without an instance id. This is true for a user-specified owner id,
+    /// as when migrating from external-dns.
     pub trusts_owner_id: bool,
     /// Whether the cluster is being destroyed.
     pub leaving: bool,
 }
 
-/// Our right to a record.
+/// The ownership status of a record.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Title {
-    /// We may change and delete it.
+    /// This cluster owns the record, and may change or delete it.
     Ours,
-    /// Its cluster was destroyed. We may take it if we want the name.
+    /// A destroyed cluster released the record, so it may be adopted.
     Released,
-    /// An earlier version of Vaultyard wrote it for a cluster with our name. It is ours if it has the desired values.
+    /// An earlier version of Vaultyard wrote the record for a cluster with the same name. It is treated as owned if it
+    /// has the desired values.
     Unverified,
-    /// It belongs to another owner, described by the string.
+    /// The record belongs to another owner, described by the string.
     Foreign(String),
 }
 
@@ -54,7 +55,7 @@ impl Rules<'_> {
         }
     }
 
-    /// Returns the claim that we write for a record that this resource asks for.
+    /// Returns the ownership claim for a record that this resource requests.
     pub(super) fn claim(&self, resource: &str) -> Claim {
         let claim = Claim::new(self.owner, resource);
         match self.instance {
@@ -63,7 +64,7 @@ impl Rules<'_> {
         }
     }
 
-    /// Returns whether the claim of a record that stays as it is has to be written again.
+    /// Returns whether the claim of an unchanged record must be rewritten.
     pub(super) fn must_restate(&self, claim: &Claim) -> bool {
         // Taking over from external-dns changes nothing in the zone.
         let inherited = claim.instance().is_none() && self.title(claim) == Title::Ours;

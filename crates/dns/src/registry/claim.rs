@@ -22,7 +22,7 @@ impl Claim {
         Self { labels: said.map(|(name, value)| (name.to_owned(), value.to_owned())).collect() }
     }
 
-    /// Adds which cluster instance makes the claim. external-dns ignores this label.
+    /// Adds the cluster instance id as a label, which external-dns ignores.
     #[must_use]
     pub fn with_instance(mut self, instance: &str) -> Self {
         self.labels.insert(INSTANCE.to_owned(), instance.to_owned());

@@ -66,7 +66,7 @@ impl TextKey {
     /// Encrypts a value with a random nonce.
     ///
     /// # Errors
-    /// [`EncryptError`]
+    /// Fails if the value is too long or no nonce can be generated.
     pub fn encrypt(&self, text: &str, random: &dyn Random) -> Result<String, EncryptError> {
         let mut nonce = [0; NONCE_LEN];
         random.fill(&mut nonce).map_err(EncryptError::Random)?;

@@ -54,7 +54,7 @@ impl Naming {
     /// Creates a scheme with a prefix or a suffix on the first label, and `wildcard` in place of `*`.
     ///
     /// # Errors
-    /// [`NamingError`]
+    /// Fails if both a prefix and a suffix are given.
     pub fn new(prefix: &str, suffix: &str, wildcard: &str) -> Result<Self, NamingError> {
         if !prefix.is_empty() && !suffix.is_empty() {
             return Err(NamingError);
@@ -77,7 +77,7 @@ impl Naming {
     /// Returns the ownership record's value for this claim.
     ///
     /// # Errors
-    /// [`EncryptError`]
+    /// Fails if the value cannot be encrypted.
     pub fn text(&self, claim: &Claim, random: &dyn Random) -> Result<String, EncryptError> {
         let text = claim.text();
         self.key.as_ref().map_or(Ok(text.clone()), |key| key.encrypt(&text, random))
@@ -86,7 +86,7 @@ impl Naming {
     /// Parses the claim in an ownership record's value.
     ///
     /// # Errors
-    /// [`Unread`]
+    /// Fails if the value is not a claim or cannot be decrypted.
     pub fn claim(&self, text: &str) -> Result<Claim, Unread> {
         Claim::parse(&plain(text, self.key.as_ref())?).ok_or(Unread::NoClaim)
     }

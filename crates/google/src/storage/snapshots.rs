@@ -31,7 +31,7 @@ struct Page {
 #[derive(Deserialize)]
 struct Item {
     name: String,
-    /// A string, like all 64-bit integers in this API.
+    /// The object size in bytes, encoded as a string like all 64-bit integers in this API.
     size: String,
 }
 

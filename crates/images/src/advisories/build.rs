@@ -25,9 +25,9 @@ pub(super) struct Build {
 /// Advisories that were skipped, wholly or in part.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Skipped {
-    /// Their number.
+    /// The number of skipped advisories.
     pub count: usize,
-    /// The first of them, each with its reason.
+    /// The first few skipped advisories, each with the reason.
     pub first: Vec<(String, String)>,
 }
 

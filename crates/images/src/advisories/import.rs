@@ -31,7 +31,7 @@ pub enum ImportError {
     /// A file system operation failed.
     #[error("cannot read or write {path}")]
     Io {
-        /// The file or directory.
+        /// The path that could not be accessed.
         path: PathBuf,
         /// The OS error.
         source: io::Error,
@@ -39,15 +39,15 @@ pub enum ImportError {
     /// The file cannot be read completely.
     #[error("{path} is truncated or damaged ({why}); download it again")]
     Damaged {
-        /// The file.
+        /// The input file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// A description of the damage.
         why: String,
     },
     /// The content exceeds the size limit.
     #[error("cannot import {path}: its uncompressed size exceeds the limit for advisories")]
     TooLarge {
-        /// The file.
+        /// The input file.
         path: PathBuf,
     },
     /// The input has no supported content.
@@ -56,7 +56,7 @@ pub enum ImportError {
          files, CISA's known_exploited_vulnerabilities.json, FIRST's epss_scores-….csv.gz, or a Vaultyard export{first}"
     )]
     Nothing {
-        /// The file.
+        /// The input file.
         path: PathBuf,
         /// The reason why the first advisory was skipped.
         first: String,
@@ -66,7 +66,7 @@ pub enum ImportError {
         "another process is changing the advisories in {folder}; try again when it has finished"
     )]
     Busy {
-        /// The directory.
+        /// The locked database directory.
         folder: PathBuf,
     },
     /// A database file cannot be read or written.
@@ -83,16 +83,16 @@ impl ImportError {
 /// The treatment of existing advisories from the same source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Existing {
-    /// They stay, unless a new one has the same id.
+    /// Existing advisories are retained, unless a new one has the same id.
     Keep,
-    /// They are deleted.
+    /// Existing advisories are deleted.
     Replace,
 }
 
-/// Adds the advisories of a file or directory to those that are there.
+/// Merges the advisories from a file or directory into the database.
 ///
 /// # Errors
-/// [`ImportError`]
+/// Fails if the input is unreadable or unsupported, or the database is locked or cannot be written.
 pub fn import(folder: &Path, file: &Path, now: Timestamp) -> Result<Imported, ImportError> {
     let _lock = lock(folder)?;
     take(folder, (file, Existing::Keep), None, None, now)
@@ -101,7 +101,7 @@ pub fn import(folder: &Path, file: &Path, now: Timestamp) -> Result<Imported, Im
 /// Imports a file or directory, and deletes all other advisories of the sources in it.
 ///
 /// # Errors
-/// [`ImportError`]
+/// Fails if the input is unreadable or unsupported, or the database is locked or cannot be written.
 pub fn replace(folder: &Path, file: &Path, now: Timestamp) -> Result<Imported, ImportError> {
     let _lock = lock(folder)?;
     take(folder, (file, Existing::Replace), None, None, now)

@@ -1,5 +1,5 @@
-//! Adds new advisories to those that are there. An advisory replaces only an older revision of
-//! itself, so a partial or outdated file never makes a vulnerable image pass.
+//! Merges new advisories into the existing ones. An advisory replaces only an older revision of itself, so a partial or
+//! outdated file never makes a vulnerable image pass.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! The fields in use of an OSV version 1 advisory (<https://ossf.github.io/osv-schema/>). Other fields are ignored, and
-//! `null` is treated as absent.
+//! The subset of an OSV version 1 advisory that Vaultyard reads (<https://ossf.github.io/osv-schema/>). Other fields
+//! are ignored, and `null` is treated as absent.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};

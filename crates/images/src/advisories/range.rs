@@ -20,7 +20,7 @@ const ENDLESS: &str = "*";
 /// Encodes ranges as text, omitting commit ranges (`GIT`).
 ///
 /// # Errors
-/// [`NoVersion`]
+/// Fails if a range contains an invalid version.
 pub(super) fn write(ranges: &[osv::Range], rule: Ecosystem) -> Result<String, NoVersion> {
     let mut written = Vec::new();
     for range in ranges.iter().filter(|range| range.kind != "GIT") {

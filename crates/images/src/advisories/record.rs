@@ -22,7 +22,7 @@ const OF_GO: &str = "GO-";
 pub(super) struct Record {
     #[serde(rename = "i")]
     pub(super) id: String,
-    /// See [`range`].
+    /// The affected version ranges, as encoded by [`range`].
     #[serde(rename = "r")]
     ranges: String,
     /// Individual versions outside the ranges.
@@ -127,10 +127,10 @@ pub(super) struct Notice {
     pub(super) vulnerabilities: Vec<Vec<String>>,
     #[serde(rename = "t")]
     pub(super) summary: String,
-    /// In seconds since 1970.
+    /// The publication time, in Unix seconds.
     #[serde(rename = "p", default, skip_serializing_if = "Option::is_none")]
     pub(super) published: Option<i64>,
-    /// In seconds since 1970.
+    /// The withdrawal time, in Unix seconds.
     #[serde(rename = "w", default, skip_serializing_if = "Option::is_none")]
     pub(super) withdrawn: Option<i64>,
     /// The time of this revision, in seconds since 1970.

@@ -14,19 +14,19 @@ use crate::inventory::{Ecosystem, Inventory};
 pub enum Source {
     /// Go modules, and Go itself.
     Go,
-    /// Alpine.
+    /// Alpine Linux packages.
     Alpine,
-    /// Debian.
+    /// Debian packages.
     Debian,
-    /// Ubuntu.
+    /// Ubuntu packages.
     Ubuntu,
     /// Red Hat Enterprise Linux and its Universal Base Images.
     RedHat,
-    /// AlmaLinux.
+    /// AlmaLinux packages.
     AlmaLinux,
-    /// Rocky Linux.
+    /// Rocky Linux packages.
     RockyLinux,
-    /// Crates.
+    /// Rust crates from crates.io.
     CratesIo,
     /// Known exploited vulnerabilities: CISA's KEV catalogue.
     Exploited,

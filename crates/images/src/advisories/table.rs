@@ -26,7 +26,7 @@ const LARGEST: u64 = 256 << 20;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct About {
     format: u32,
-    /// The source.
+    /// The source that published the data.
     pub source: Source,
     /// The number of advisories.
     pub count: usize,
@@ -48,7 +48,7 @@ pub enum TableError {
     /// A file system operation failed.
     #[error("{path}: {source}")]
     Io {
-        /// The file.
+        /// The path of the database file.
         path: PathBuf,
         /// The OS error.
         source: io::Error,
@@ -56,9 +56,9 @@ pub enum TableError {
     /// The file is truncated or corrupt.
     #[error("{path} is damaged ({why}); update the advisories, or import them again")]
     Damaged {
-        /// The file.
+        /// The path of the database file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// A description of the damage.
         why: String,
     },
     /// The file has another format version.
@@ -66,7 +66,7 @@ pub enum TableError {
         "{path} was written by another version of Vaultyard; update the advisories, or import them again"
     )]
     OtherFormat {
-        /// The file.
+        /// The path of the database file.
         path: PathBuf,
     },
 }
@@ -129,7 +129,7 @@ impl Table {
         })
     }
 
-    /// Reads all of it.
+    /// Reads all entries into memory.
     pub(super) fn into_contents(mut self) -> Result<Contents, TableError> {
         let damaged =
             |why: ZipError| TableError::Damaged { path: self.path.clone(), why: why.to_string() };
@@ -183,7 +183,7 @@ pub(super) struct Contents {
     pub(super) newest: Option<i64>,
     pub(super) brought: i64,
     pub(super) tag: Option<String>,
-    /// Sorted by their names.
+    /// The entries, sorted by name.
     pub(super) texts: Vec<(String, Vec<u8>)>,
 }
 

@@ -33,7 +33,7 @@ const IN_PATHS: &AsciiSet = &CONTROLS.add(b' ');
 /// The download location of a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Feed {
-    /// The source.
+    /// The source that this feed updates.
     pub source: Source,
     /// The file's URL.
     pub address: String,
@@ -54,9 +54,9 @@ pub enum UpdateError {
     /// The server did not respond, or the download was interrupted.
     #[error("cannot download {address}: {why}; the advisories are unchanged")]
     Lost {
-        /// The URL.
+        /// The download URL.
         address: String,
-        /// What happened.
+        /// The reason the download failed.
         why: String,
     },
     /// The server returned an error status.
@@ -64,7 +64,7 @@ pub enum UpdateError {
         "cannot download {address}: the server returned {status}; the advisories are unchanged"
     )]
     Refused {
-        /// The URL.
+        /// The download URL.
         address: String,
         /// The response status.
         status: StatusCode,
@@ -114,7 +114,7 @@ pub async fn update(
 /// makes the request conditional.
 ///
 /// # Errors
-/// [`UpdateError`]
+/// Fails if the file cannot be downloaded or imported.
 pub async fn update_from_export(
     folder: &Path,
     address: &str,

@@ -12,7 +12,7 @@ use crate::inventory::Inventory;
 /// and age, which apply only to images. `architecture` is as Go names it.
 ///
 /// # Errors
-/// [`CheckError`]
+/// Fails if the advisories cannot be read.
 pub fn check_program(
     inventory: &Inventory,
     architecture: &str,

@@ -9,24 +9,24 @@ use crate::json;
 /// The state of an image's scan, from the most to the least complete.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ScanState {
-    /// It has finished, and its findings are kept up to date.
+    /// The scan has finished, and its findings are kept up to date.
     Finished,
-    /// It has finished, but its findings are no longer updated.
+    /// The scan has finished, but its findings are no longer updated.
     Stale,
     /// Google cannot scan this kind of image.
     Unsupported,
-    /// It is queued or running.
+    /// The scan is queued or running.
     Running,
-    /// It has failed, for this reason.
+    /// The scan failed for the given reason.
     Failed(String),
     /// Google has no record of a scan.
     Absent,
 }
 
-/// Why the findings for an image may be incomplete.
+/// The reason an image's findings may be incomplete.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ScanGap {
-    /// A result is expected, and there is none. The policy decides.
+    /// An expected result is missing. The policy determines whether this blocks the image.
     NoResult(String),
     /// No better result can be expected, so this only causes a warning.
     Limited(String),
@@ -49,7 +49,7 @@ struct Discovery {
     analysis_status: String,
     continuous_analysis: String,
     analysis_status_error: Status,
-    /// The errors of single analysers, which leave the overall status unchanged.
+    /// Errors from individual analysers, which do not affect the overall status.
     analysis_error: Vec<Status>,
 }
 
@@ -60,7 +60,7 @@ struct Status {
 }
 
 impl ScanState {
-    /// Parses the discovery occurrences of one image. If there are several, the least complete one counts.
+    /// Parses the discovery occurrences of one image. If there are several, returns the least complete state.
     ///
     /// # Errors
     /// Returns [`NoOccurrences`] if the response is invalid.

@@ -11,10 +11,11 @@ use crate::inventory::{Ecosystem, Inventory, Package};
 const SERVERS: [&str; 2] = ["github.com/openbao/openbao", "github.com/hashicorp/vault"];
 /// The crate of the Vaultyard binary.
 const VAULTYARD: &str = "vaultyard-cli";
-/// The number of candidates is limited, because each must be scanned in full.
+/// The maximum number of candidate tags. Each one requires a full scan.
 const MOST_CANDIDATES: usize = 3;
 
-/// Returns the first release that fixes all of the server's own fixable refusals, with the refusal that requires it.
+/// Returns the lowest server version that fixes every fixable blocking vulnerability in the server module, and the
+/// refusal that requires it.
 pub fn server_fix(verdict: &Verdict) -> Option<(&Refusal, &str)> {
     let fixes = verdict.refusals.iter().filter_map(|refusal| {
         let Refusal::Vulnerable { finding, .. } = refusal else { return None };

@@ -38,7 +38,7 @@ pub struct Reason {
     pub kind: String,
     /// A human-readable description.
     pub message: String,
-    /// The vulnerability.
+    /// The vulnerability that this reason refers to, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vulnerability: Option<Vulnerability>,
     /// The highest allowed severity.
@@ -71,13 +71,13 @@ pub struct Reason {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Vulnerability {
-    /// Its id.
+    /// The primary id, usually a CVE id.
     pub id: String,
-    /// Its other ids.
+    /// Other ids of the same vulnerability.
     pub aliases: Vec<String>,
     /// A one-line summary.
     pub summary: String,
-    /// `critical`, `high`, `medium`, `low`, `negligible`, `unknown`.
+    /// The severity: `critical`, `high`, `medium`, `low`, `negligible` or `unknown`.
     pub severity: String,
     /// The CVSS score.
     pub score: Option<f32>,
@@ -89,9 +89,9 @@ pub struct Vulnerability {
     pub published: Option<Timestamp>,
     /// The package's ecosystem.
     pub ecosystem: String,
-    /// The package.
+    /// The name of the affected package.
     pub package: String,
-    /// Its version in the image.
+    /// The package version installed in the image.
     pub installed: String,
     /// The first fixed version.
     pub fixed: Option<String>,

@@ -5,18 +5,18 @@ use vaultyard_model::cluster::Severity;
 use super::{Refusal, Verdict};
 use crate::finding::Finding;
 
-/// One vulnerability.
+/// A table row for one vulnerability.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Row {
     /// Whether the image is refused for it.
     pub refused: bool,
-    /// Its severity.
+    /// The vulnerability's severity rating.
     pub severity: Severity,
-    /// Its id.
+    /// The vulnerability's primary id.
     pub id: String,
     /// The affected package.
     pub package: String,
-    /// The version that the image has.
+    /// The package version installed in the image.
     pub installed: String,
     /// The first fixed version, if any.
     pub fixed: Option<String>,

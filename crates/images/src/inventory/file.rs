@@ -18,7 +18,7 @@ enum Database {
     OsRelease,
     Apk,
     Dpkg,
-    /// One file for each package, as distroless images have them.
+    /// A per-package dpkg status file, as used by distroless images.
     DpkgPart,
     Rpm,
     /// SQLite's write-ahead log, which is empty in nearly all images.

@@ -25,7 +25,7 @@ pub(super) struct Names {
     own: Vec<String>,
     /// The previous package. A package's functions are contiguous.
     last: String,
-    /// Whether there were too many to keep them.
+    /// Whether the function limit was exceeded.
     pub(super) too_many: bool,
 }
 

@@ -3,7 +3,7 @@
 /// A file's byte order.
 #[derive(Clone, Copy)]
 pub(super) struct Numbers {
-    /// The most significant byte first.
+    /// Whether the most significant byte comes first.
     pub(super) big_endian: bool,
 }
 

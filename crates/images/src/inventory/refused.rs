@@ -24,7 +24,7 @@ pub enum LayerError {
     Damaged {
         /// The offset in the uncompressed data.
         at: u64,
-        /// What is wrong there.
+        /// A description of the damage.
         why: &'static str,
     },
     /// The uncompressed size exceeds the limit.

@@ -54,7 +54,7 @@ pub enum KeyError {
          `cosign generate-key-pair`, for ECDSA P-256, RSA with at least 2048 bits, or Ed25519"
     )]
     Public {
-        /// The file.
+        /// The path of the key file.
         path: PathBuf,
     },
     /// The input is not a supported private key.

@@ -14,11 +14,11 @@ use vaultyard_registry::digest::Digest;
 /// The author, image and time of a document.
 #[derive(Debug, Clone, Copy)]
 pub struct Origin<'a> {
-    /// A person or organisation, with an address.
+    /// The author's name and contact address.
     pub author: &'a str,
     /// The last part of the image's repository: `openbao`.
     pub name: &'a str,
-    /// The digest of its manifest.
+    /// The digest of the image's manifest.
     pub image: Digest,
     /// The time of the scan.
     pub at: Timestamp,

@@ -137,9 +137,9 @@ pub enum Reason {
     /// A step failed and will be retried.
     #[error("{step}: {why}")]
     Failed {
-        /// The step.
+        /// The step that failed.
         step: Step,
-        /// The cause.
+        /// The underlying error.
         why: String,
     },
 }

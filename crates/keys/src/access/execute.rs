@@ -17,7 +17,7 @@ use super::{Access, Leader, MARKER_PATH, ServiceAccounts};
 use crate::generate_root::{GenerateRootError, RootTokenClients, generate_root};
 
 pub(super) const LOGIN: Duration = Duration::from_secs(5);
-/// Matches the name of the device that the server configuration declares.
+/// The audit device's path, which matches the device that the server configuration declares.
 const AUDIT_DEVICE: &str = "file";
 const SECRET_MOUNT: &str = "secret";
 const CERTIFICATES: &str = "cert";

@@ -15,8 +15,7 @@ use super::step::Step;
 use super::{Access, Leader, Settings};
 use crate::generate_root::{RootTokenClients, generate_root};
 
-/// The steps that restore everything. `Sweep` is not among them: other root tokens are not ours to
-/// revoke.
+/// The repair steps. `Sweep` is excluded, because a repair must not revoke users' root tokens.
 const STEPS: [Step; 8] = [
     Step::EnableLogin,
     Step::WritePolicies,
@@ -27,11 +26,11 @@ const STEPS: [Step; 8] = [
     Step::AllowServiceAccounts,
     Step::Mark,
 ];
-/// A new KV mount refuses requests for a moment, so a step is tried this often.
+/// The number of attempts per step. A new KV mount briefly rejects requests.
 const TRIES: u32 = 25;
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// A part of the cluster's configuration that Vaultyard needs and does not find.
+/// A required part of the cluster's configuration that is missing or was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Missing {
     /// The auth method at this path.
@@ -56,10 +55,10 @@ pub enum Missing {
 #[error("cannot restore Vaultyard's auth methods and policies: {0}")]
 pub struct RepairError(String);
 
-/// Logs in as both identities and returns the first thing that is missing.
+/// Logs in as both identities and returns the first missing item, if any.
 ///
 /// # Errors
-/// [`CallError`] when the leader's answer does not show whether something is missing.
+/// [`CallError`] if the leader's response is inconclusive.
 pub async fn diagnose(
     leader: Leader<'_>,
     settings: &Settings,
@@ -82,7 +81,7 @@ pub async fn diagnose(
     Ok(None)
 }
 
-/// Returns what a refused login shows to be missing.
+/// Returns the missing item that a rejected login indicates.
 pub fn refused_login(identity: Identity, error: &CallError) -> Option<Missing> {
     let CallError::Refused { status, errors } = error else { return None };
     if errors.iter().any(|error| error.contains("certificate")) {

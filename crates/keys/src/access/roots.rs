@@ -15,7 +15,7 @@ pub const BEING_MADE: Duration = Duration::from_secs(5);
 /// `BEING_MADE` as the delay between the list and the lookups.
 ///
 /// # Errors
-/// [`CallError`].
+/// [`CallError`] if the request fails or the server rejects it.
 pub async fn root_accessors(
     authorised: Authorised<'_>,
     being_made: Duration,
@@ -28,7 +28,7 @@ pub async fn root_accessors(
 /// Returns those of `accessors` that belong to tokens with the `root` policy.
 ///
 /// # Errors
-/// [`CallError`].
+/// [`CallError`] if the request fails or the server rejects it.
 pub async fn living_roots(
     authorised: Authorised<'_>,
     mut accessors: Vec<String>,

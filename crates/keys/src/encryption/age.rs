@@ -17,9 +17,9 @@ use crate::text::hex;
 
 /// The prefix of all key IDs.
 const KIND: &str = "age/";
-/// SHA-256.
+/// The length of a SHA-256 digest, in bytes.
 const DIGEST: usize = 32;
-/// Room for a data key and a digest, so that the buffer is never reallocated.
+/// The buffer capacity for a data key and a digest, large enough that it is never reallocated.
 const ROOM: usize = 256;
 
 /// Encrypts data keys to age recipients. The age format has no associated data, so a digest of that data is encrypted
@@ -38,7 +38,7 @@ pub enum AgeError {
     Recipient {
         /// The recipient as given.
         recipient: String,
-        /// The cause.
+        /// The underlying error.
         why: String,
     },
 }
@@ -47,7 +47,7 @@ impl AgeEncryption {
     /// Creates a backend that encrypts to all `recipients` and decrypts with `identity_file`, read on each use.
     ///
     /// # Errors
-    /// [`AgeError`].
+    /// [`AgeError`] if a recipient is not a supported age public key.
     pub fn new(recipients: &[AgeRecipient], identity_file: PathBuf) -> Result<Self, AgeError> {
         let parse = |recipient: &AgeRecipient| {
             x25519::Recipient::from_str(recipient.as_str()).map_err(|why| AgeError::Recipient {
@@ -148,7 +148,7 @@ fn decrypt(file: &Path, wrapped: &[u8]) -> Result<Zeroizing<Vec<u8>>, KeyStorage
             "the identity in {} matches none of the recipients it was encrypted to; restore the correct identity file",
             file.display()
         )),
-        why => KeyStorageError::Fatal(format!("age reports: {why}")),
+        why => KeyStorageError::Fatal(format!("age decryption failed: {why}")),
     };
     let decryptor = Decryptor::new(wrapped).map_err(refused)?;
     let identities = identities.iter().map(|identity| identity as &dyn Identity);

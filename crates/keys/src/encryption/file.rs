@@ -12,15 +12,15 @@ pub enum FileError {
     /// The file cannot be read.
     #[error("{}: {error}", path.display())]
     File {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// The cause.
+        /// The underlying error.
         error: io::Error,
     },
     /// The file is world-readable.
     #[error("{} is world-readable (mode {mode:03o}); if the secret has not leaked, run `chmod o-rwx` on it", path.display())]
     Open {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
         /// Its permissions.
         mode: u32,
@@ -43,7 +43,7 @@ pub(crate) fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, FileError> {
 /// Reads a file that must not be world-readable. Group access is allowed, because pods mount Secrets that way.
 ///
 /// # Errors
-/// [`FileError`]
+/// [`FileError`] if the file cannot be read or is world-readable.
 pub fn read_private(path: &Path) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let metadata = path.metadata();
     let metadata = metadata.map_err(|error| FileError::File { path: path.to_owned(), error })?;

@@ -26,7 +26,7 @@ use crate::text::hex;
 
 /// The first line of the file; the key follows on the second, base64.
 const FIRST_LINE: &str = "vaultyard key-encryption key 1";
-/// AES-256.
+/// The length of an AES-256 key, in bytes.
 const KEY_BYTES: usize = 32;
 
 /// Encrypts data keys with a key stored as text, but only while that text still exists.
@@ -54,7 +54,7 @@ pub enum KeyFileError {
     Lost {
         /// The expected path.
         path: PathBuf,
-        /// The store.
+        /// A description of the key store.
         store: String,
     },
     /// Other users can read the file.
@@ -63,7 +63,7 @@ pub enum KeyFileError {
          `chmod 600` on it", path.display()
     )]
     Open {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
         /// Its permissions.
         mode: u32,
@@ -71,15 +71,15 @@ pub enum KeyFileError {
     /// Its contents are not a key.
     #[error("{} does not contain a valid key-encryption key; restore it from a backup", path.display())]
     Damaged {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
     },
     /// The file cannot be read or created.
     #[error("cannot access the key-encryption key {}: {error}", path.display())]
     File {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// The cause.
+        /// The underlying error.
         error: io::Error,
     },
     /// The store cannot be checked for existing keys.
@@ -95,7 +95,7 @@ impl LocalEncryption {
     /// file is reported as lost instead.
     ///
     /// # Errors
-    /// [`KeyFileError`].
+    /// [`KeyFileError`] if the file is lost, invalid or readable by others, or cannot be read or created.
     pub async fn open_or_create(
         path: PathBuf,
         store: &dyn KeyStore,
@@ -114,7 +114,7 @@ impl LocalEncryption {
     /// Opens an existing key file.
     ///
     /// # Errors
-    /// [`KeyFileError`].
+    /// [`KeyFileError`] if the file cannot be read, is invalid, or is readable by others.
     pub fn open(
         path: PathBuf,
         store: &dyn KeyStore,
@@ -201,7 +201,7 @@ fn parse(text: &[u8]) -> Option<LoadedKey> {
     Some(LoadedKey { key, key_id: format!("local/{}", hex(&fingerprint.as_ref()[..16])) })
 }
 
-/// A key text in a file that only its owner can read.
+/// A key file that only its owner can read.
 struct KeyFile(PathBuf);
 
 #[async_trait]

@@ -64,17 +64,17 @@ pub enum ModuleError {
          statically linked binary, such as the one in Vaultyard's image, cannot load libraries", path.display()
     )]
     Load {
-        /// The library.
+        /// The path of the PKCS#11 library.
         path: PathBuf,
-        /// The cause.
+        /// The underlying error.
         why: Error,
     },
     /// The library cannot be initialised.
     #[error("cannot initialise the module {}: {why}", path.display())]
     Initialise {
-        /// The library.
+        /// The path of the PKCS#11 library.
         path: PathBuf,
-        /// The cause.
+        /// The underlying error.
         why: Error,
     },
 }
@@ -83,7 +83,7 @@ impl Pkcs11Encryption {
     /// Loads the module's library. The token and the key are looked up on each use.
     ///
     /// # Errors
-    /// [`ModuleError`].
+    /// [`ModuleError`] if the library cannot be loaded or initialised.
     pub fn new(place: ModuleKey, random: Arc<dyn Random>) -> Result<Self, ModuleError> {
         let path = || place.module.clone();
         let library =

@@ -23,7 +23,7 @@ use vaultyard_vault::{Client, Endpoint, Login};
 
 use super::file::{FileError, read};
 
-/// A login writes a token, so it may have to wait for the disk.
+/// The login timeout. A login writes a token, so it may have to wait for the disk.
 const LOGIN: Duration = Duration::from_secs(10);
 
 /// A key in a transit engine. Its type must support associated data.
@@ -48,7 +48,7 @@ pub enum TransitError {
     /// The CA file contains no certificate.
     #[error("spec.keys.encryption.transit.caCert: {} contains no PEM certificate", path.display())]
     NoCertificate {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
     },
     /// The address is not HTTPS, its host name is invalid, or the system trust store cannot be used.
@@ -56,7 +56,7 @@ pub enum TransitError {
     Tls {
         /// The address of the other cluster.
         address: String,
-        /// The cause.
+        /// The underlying error.
         why: String,
     },
 }
@@ -65,7 +65,7 @@ impl TransitEncryption {
     /// Creates a client for the other cluster without connecting.
     ///
     /// # Errors
-    /// [`TransitError`].
+    /// [`TransitError`] if the CA file is unusable or TLS cannot be set up.
     pub fn new(transit: Transit) -> Result<Self, TransitError> {
         let address = transit.address.address();
         let no_tls = |why: String| TransitError::Tls { address: transit.address.to_string(), why };

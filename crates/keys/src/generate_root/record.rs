@@ -87,7 +87,7 @@ impl RootRecord {
     /// Records the start of an attempt.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the record cannot be read or written.
     pub fn begin(&self, now: Timestamp) -> io::Result<Begun> {
         let mut begun = Begun { alone: true };
         self.change(|tokens| {
@@ -100,7 +100,7 @@ impl RootRecord {
     /// Records that the attempt certainly left no token.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the record cannot be read or written.
     pub fn abandon(&self, begun: Begun) -> io::Result<()> {
         self.change(|tokens| begun.end(tokens))
     }
@@ -108,7 +108,7 @@ impl RootRecord {
     /// Records the token that the attempt generated.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the record cannot be read or written.
     pub fn made(&self, begun: Begun, accessor: &str, now: Timestamp) -> io::Result<()> {
         self.change(|tokens| {
             begun.end(tokens);
@@ -119,7 +119,7 @@ impl RootRecord {
     /// Records that a token was revoked.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the record cannot be read or written.
     pub fn revoked(&self, accessor: &str) -> io::Result<()> {
         self.change(|tokens| tokens.made.retain(|made| made.accessor != accessor))
     }
@@ -127,7 +127,7 @@ impl RootRecord {
     /// Clears the record after a sweep found no root token, unless it has changed since `known` was read.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the record cannot be read or written.
     pub fn swept(&self, known: &RootTokens) -> io::Result<()> {
         if self.tokens()? == *known { durable::remove(&self.path) } else { Ok(()) }
     }

@@ -33,13 +33,13 @@ pub enum Decision {
 pub enum Look {
     /// The records on the server's own volume.
     Volume,
-    /// The store.
+    /// The contents of the key store.
     Store,
-    /// The other servers.
+    /// The states of the other servers.
     Peers,
-    /// The leader.
+    /// The leader's API address.
     Leader,
-    /// The server's disk.
+    /// The free space on the server's disk.
     Free,
     /// This server's raft membership.
     Membership,

@@ -93,7 +93,7 @@ impl Unsealer {
     async fn record_on_volume(&mut self, generation: &Generation) -> Done {
         let name = ObjectName::Intent(generation.attempt);
         let Some(object) = self.ports.store.read(&name).await? else {
-            return Err(self.lost_by_store(&format!("{name} has vanished from the store")));
+            return Err(self.lost_by_store(&format!("{name} is missing from the store")));
         };
         let existing = record::read::<Intent>(&object.bytes).map(|intent| intent.generation);
         if existing.as_ref() != Ok(generation) {
@@ -214,7 +214,7 @@ impl Unsealer {
     }
 
     async fn unseal(&mut self, now: Timestamp) -> Done {
-        let ring = self.secrets.keys.clone().ok_or_else(|| lasting("there are no keys"))?;
+        let ring = self.secrets.keys.clone().ok_or_else(|| lasting("no keys are loaded"))?;
         let mut refused = None;
         let mut needed = 0;
         // A server restored from an old snapshot needs the keys of that time.

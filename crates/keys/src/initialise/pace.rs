@@ -10,11 +10,11 @@ use super::reason::{Reason, Waiting};
 
 /// The idle interval. A change of the server's process triggers the next round early.
 pub(super) const REST: Duration = Duration::from_secs(1);
-/// A server that has just been started answers within a tenth of a second.
+/// The poll interval for a server that has just started, which responds within 100 ms.
 const SOON: Duration = Duration::from_millis(10);
-/// While waiting for another server or for the join.
+/// The poll interval while waiting for another server or for the join.
 const OTHERS: Duration = Duration::from_millis(50);
-/// For a server that has not responded for a long time.
+/// The poll interval for a server that has not responded for a long time.
 const LATE: Duration = Duration::from_millis(250);
 const STUCK: Duration = Duration::from_secs(1);
 /// How long a process counts as just started.

@@ -112,7 +112,7 @@ pub enum Stuck {
     StoreLost(Generation),
     /// The store has lost the intent of an initialisation.
     #[error(
-        "the intent of {0} is on the server's volume, and the store does not hold it: the store was lost \
+        "the intent of {0} is on the server's volume, but is missing from the store: the store was lost \
          or rolled back, or another one is configured. Nothing is wiped. Restore the store, or correct \
          spec.keys.store"
     )]
@@ -158,15 +158,15 @@ pub enum Stuck {
         list(.0), if .0.len() == 1 { "is" } else { "are" }
     )]
     PeerInitialised(Vec<ServerName>),
-    /// The server was initialised, and not by us.
+    /// The server was initialised outside Vaultyard.
     #[error(
         "the server is initialised, but neither its volume nor the store has a record of that. It was \
          initialised manually, or both the volume and the store were lost. Nothing is wiped"
     )]
     NotOurs,
-    /// The server was unsealed before its keys were safe, and not by us.
+    /// The server was unsealed outside Vaultyard before its keys were stored.
     #[error(
-        "someone has unsealed the server although its keys are not in the store. Nothing is wiped. To \
+        "the server was unsealed externally although its keys are not in the store. Nothing is wiped. To \
          keep its data, take a snapshot and import it into a new cluster with `vaultyard snapshot import`"
     )]
     UnsealedByOther,

@@ -59,7 +59,7 @@ fn describe(fault: &Wipe) -> String {
         Wipe::LostAnswer(intent) => {
             format!("the response to its initialisation, {intent}, was lost")
         }
-        Wipe::ForeignData => "its data belongs to other keys".to_owned(),
+        Wipe::ForeignData => "its data is encrypted with other keys".to_owned(),
         Wipe::TakenOut => "it was removed from raft".to_owned(),
         Wipe::HalfJoined => "it is stuck while joining or unsealing".to_owned(),
     }

@@ -115,7 +115,7 @@ impl VolumeSeen {
 /// The contents of a store.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StoreSeen {
-    /// The highest number of an attempt; 0 when there was none.
+    /// The highest attempt number; 0 if there was no attempt.
     pub attempts: u32,
     /// The attempts that have a readable intent.
     pub intents: Vec<Generation>,
@@ -164,28 +164,28 @@ pub struct Memory {
     pub tried: Option<Option<u32>>,
     /// The server has refused the stored keys.
     pub refused: Option<Refused>,
-    /// Since when the server has reported being uninitialised.
+    /// When the server first reported being uninitialised.
     pub uninitialised_since: Option<Timestamp>,
-    /// Since when this process knows the keys.
+    /// When this process first loaded the keys.
     pub keys_since: Option<Timestamp>,
     /// When the server was last asked to join.
     pub join_requested_at: Option<Timestamp>,
     /// The number of consecutive unanswered unseal requests.
     pub unanswered: u32,
-    /// Since when the server that does not answer has made no progress.
+    /// When the unresponsive server stopped making progress.
     pub idle_since: Option<Timestamp>,
     /// The fault for which the server was restarted, until it has recovered from it.
     pub restarted_for: Option<Wipe>,
     /// When the unsealed server's membership was last checked, or when it was first seen unsealed.
     pub member_looked: Option<Timestamp>,
-    /// Since when the leader or the server itself has reported that it is not a member.
+    /// When the leader or the server itself first reported that it is not a member.
     pub outside_since: Option<Timestamp>,
 }
 
 /// Init requests whose response was lost.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LostAnswers {
-    /// How many.
+    /// The number of lost responses.
     pub times: u32,
     /// When the last of them was sent.
     pub at: Timestamp,

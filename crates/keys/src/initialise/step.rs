@@ -13,7 +13,7 @@ pub enum Step {
     ProbeStore,
     /// Create the intent of this attempt in the store.
     RecordIntentInStore {
-        /// Its number.
+        /// The attempt number.
         attempt: u32,
     },
     /// Write the same intent on the server's own volume.

@@ -21,7 +21,7 @@ impl DirectoryVolume {
     /// Opens the directory, creating it with mode 0700 if necessary.
     ///
     /// # Errors
-    /// An I/O error.
+    /// Fails if the directory cannot be created.
     pub fn open(folder: PathBuf) -> io::Result<Self> {
         durable::make_private_folder(&folder)?;
         Ok(Self { folder })

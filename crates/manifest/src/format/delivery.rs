@@ -27,7 +27,7 @@ pub(crate) struct TimeOfDay(pub(crate) Time);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Moment {
     pub(crate) begins: Timestamp,
-    /// The same as `begins`, unless it is a day.
+    /// The end of the day, or the same as `begins` for an instant.
     pub(crate) ends: Timestamp,
 }
 
@@ -48,7 +48,7 @@ impl Moment {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RequestPath(pub(crate) String);
 
-/// The longest path of a request, in bytes.
+/// The maximum length of a request path, in bytes.
 pub(super) const LONGEST_REQUEST_PATH: usize = 1_000;
 
 impl Readable for Period {

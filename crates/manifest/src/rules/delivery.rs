@@ -15,7 +15,7 @@ pub(crate) use verification::verification;
 /// A violated rule of a `Pipeline` or `Verification`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DeliveryRule {
-    /// Nothing would be done.
+    /// A required list is empty.
     #[error("the list is empty")]
     Empty,
     /// The list exceeds its size limit.
@@ -35,19 +35,19 @@ pub enum DeliveryRule {
     /// The `after` lists form a cycle.
     #[error("the environments form a dependency cycle: {}", circle.join(" -> "))]
     Circle {
-        /// Each waits for the next; the last is the first.
+        /// The environments in the cycle. Each depends on the next, and the last equals the first.
         circle: Vec<String>,
     },
-    /// A rehearsal is destroyed afterwards, so it has no snapshot to restore.
+    /// A rehearsal targets another rehearsal, which is temporary and has no snapshot to restore.
     #[error("cannot rehearse {name}: it is itself a rehearsal")]
     RehearsesRehearsal {
-        /// The environment.
+        /// The environment name.
         name: String,
     },
-    /// A rehearsal is meaningful only if it matches the environment it rehearses.
+    /// A rehearsal sets a field that it must not override, because it must match the environment it rehearses.
     #[error("{field} cannot be set on a rehearsal, which is a copy of {of}")]
     OfRehearsal {
-        /// The field.
+        /// The field name.
         field: &'static str,
         /// The environment that it rehearses for.
         of: String,
@@ -58,7 +58,7 @@ pub enum DeliveryRule {
     /// A current environment is declared as renamed or removed.
     #[error("{name} is still an environment of this pipeline")]
     StillPresent {
-        /// The environment.
+        /// The environment name.
         name: String,
     },
     /// Two environments would share a cluster, or an environment would be both renamed and removed.
@@ -72,25 +72,25 @@ pub enum DeliveryRule {
     /// A protected environment has no approval gate.
     #[error("{name} is protected, but requires no approvals")]
     Unapproved {
-        /// The environment.
+        /// The environment name.
         name: String,
     },
     /// A release would reach a protected environment's data untested.
     #[error("{name} is protected, but has no rehearsal")]
     Unrehearsed {
-        /// The environment.
+        /// The environment name.
         name: String,
     },
     /// The window would be either never or always open.
     #[error("the window begins and ends at the same time")]
     NoWindow,
-    /// A truncated overlay would silently give an environment the base's settings.
+    /// The overlay is empty. If it was truncated, the environment would silently get the base's settings.
     #[error("the overlay is empty")]
     EmptyOverlay,
-    /// The check would always pass.
+    /// The check tests nothing and would always pass.
     #[error("the check tests nothing")]
     NothingChecked,
-    /// The request would always be denied.
+    /// The probe requires a login, but the check has none.
     #[error("{probe} requires a token, but the check has no login")]
     NeedsLogin {
         /// The probe's field name.
@@ -99,10 +99,10 @@ pub enum DeliveryRule {
     /// `command` is empty, or begins with an empty string.
     #[error("the command has no program")]
     NoProgram,
-    /// The body would be ignored.
+    /// The HTTP method does not take a request body.
     #[error("a {method} request cannot have a body")]
     NoBody {
-        /// The method.
+        /// The HTTP method.
         method: &'static str,
     },
     /// The check could never pass.
@@ -111,7 +111,7 @@ pub enum DeliveryRule {
         /// The status that is expected.
         status: u16,
     },
-    /// The freeze would never apply.
+    /// The freeze ends before it begins.
     #[error("the freeze ends before it begins")]
     NoFreeze,
 }

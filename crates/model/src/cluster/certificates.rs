@@ -55,14 +55,14 @@ pub enum Issuer {
 /// The location of an externally managed certificate and its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Existing {
-    /// In two files.
+    /// A pair of PEM files.
     Files {
-        /// The certificate, with its issuers.
+        /// The path of the certificate chain.
         certificate: PathBuf,
-        /// The key.
+        /// The path of the private key.
         key: PathBuf,
     },
-    /// In a Secret in the servers' namespace.
+    /// A Secret in the servers' namespace.
     Secret(ObjectName),
 }
 
@@ -76,9 +76,9 @@ pub struct PrivateCa {
 /// A user-provided CA that may sign intermediate CAs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GivenCa {
-    /// The file with its certificate, PEM.
+    /// The path of the CA certificate (PEM).
     pub certificate: PathBuf,
-    /// The file with its key, PEM.
+    /// The path of the CA's private key (PEM).
     pub key: PathBuf,
 }
 
@@ -217,7 +217,7 @@ pub enum Challenge {
 pub struct ExternalAccount {
     /// The key ID.
     pub key_id: String,
-    /// The file with the key, base64url.
+    /// The path of the base64url-encoded HMAC key.
     pub key_file: PathBuf,
 }
 

@@ -20,7 +20,7 @@ pub struct Dns {
     pub policy: DnsPolicy,
     /// How records at a provider are marked as the cluster's.
     pub ownership: Ownership,
-    /// Other objects to publish records for.
+    /// Additional Kubernetes objects to publish records for.
     pub sources: Vec<Source>,
 }
 
@@ -55,7 +55,7 @@ pub struct Ownership {
     pub prefix: String,
     /// The suffix of the first label. At most one of `prefix` and `suffix` is set.
     pub suffix: String,
-    /// The replacement for `*`.
+    /// The label that replaces `*` in the ownership record of a wildcard name.
     pub wildcard: String,
     /// The file with the key that encrypts the TXT values; `None` for plain text.
     pub encryption_key_file: Option<PathBuf>,
@@ -64,13 +64,13 @@ pub struct Ownership {
 /// The provider that hosts the zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DnsProvider {
-    /// The authoritative server within Vaultyard.
+    /// Vaultyard's embedded authoritative DNS server.
     Embedded,
     /// A server that accepts dynamic updates (RFC 2136).
     Rfc2136(Rfc2136),
-    /// A zone of Google Cloud DNS.
+    /// A Google Cloud DNS managed zone.
     GoogleCloudDns(GoogleCloudDns),
-    /// A PowerDNS server, by its API.
+    /// A PowerDNS server, managed through its HTTP API.
     PowerDns(PowerDns),
 }
 
@@ -119,10 +119,10 @@ impl DnsProvider {
     }
 }
 
-/// A zone of Google Cloud DNS.
+/// A Google Cloud DNS managed zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GoogleCloudDns {
-    /// Its project.
+    /// The Google Cloud project that contains the zone.
     pub project: GooglePart,
     /// The name of the managed zone; `None` for the closest zone that contains the host.
     pub zone: Option<GooglePart>,
@@ -153,7 +153,7 @@ impl fmt::Display for Visibility {
 pub struct PowerDns {
     /// The API URL.
     pub address: Web,
-    /// The file with the key of the API.
+    /// The path of the API key file.
     pub key_file: PathBuf,
     /// The authoritative servers. If empty, the zone's NS records are used.
     pub name_servers: Vec<NameServer>,
@@ -162,7 +162,7 @@ pub struct PowerDns {
 /// A server that accepts dynamic updates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rfc2136 {
-    /// The primary, which is sent the updates.
+    /// The primary server, which receives the updates.
     pub server: NameServer,
     /// The authoritative servers. If empty, the zone's NS records are used.
     pub name_servers: Vec<NameServer>,
@@ -173,10 +173,10 @@ pub struct Rfc2136 {
 /// Which record changes are applied automatically.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DnsPolicy {
-    /// New records only.
+    /// Records are only created.
     CreateOnly,
-    /// New and changed records.
+    /// Records are created and updated.
     UpsertOnly,
-    /// Deletions too.
+    /// Records are created, updated and deleted.
     Sync,
 }

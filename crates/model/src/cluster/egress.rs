@@ -18,7 +18,7 @@ pub struct Egress {
 pub enum Peer {
     /// A CIDR range with exceptions.
     Network {
-        /// The network.
+        /// The allowed CIDR range.
         network: Network,
         /// The excluded ranges.
         but: Vec<Network>,

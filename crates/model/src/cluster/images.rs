@@ -39,7 +39,7 @@ pub struct ImagePolicy {
     pub unfixable: Severity,
     /// How long a vulnerability is tolerated after its publication, unless it is known to be exploited.
     pub grace: Duration,
-    /// The exceptions.
+    /// The vulnerabilities that are temporarily exempt.
     pub allowed: Vec<AllowedVulnerability>,
     /// The maximum age of the advisory data.
     pub oldest_advisories: Duration,
@@ -49,18 +49,18 @@ pub struct ImagePolicy {
     pub signers: Vec<PathBuf>,
     /// OpenVEX documents that state which vulnerabilities do not affect the software.
     pub statements: Vec<PathBuf>,
-    /// What happens to an image in Google's registries whose scan by Container Analysis has no result.
+    /// The action for an image in a Google registry that has no Container Analysis scan result.
     pub incomplete_scan: IncompleteScan,
-    /// How long commands wait for that scan.
+    /// The timeout for a Container Analysis scan.
     pub scan_timeout: Duration,
 }
 
-/// The consequence of a scan that has failed, is unfinished, or cannot be read.
+/// The action for a scan that has failed, is unfinished, or cannot be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IncompleteScan {
-    /// The other findings decide, and a warning is printed.
+    /// Print a warning and evaluate the image on the other findings.
     Warn,
-    /// The image is refused.
+    /// Reject the image.
     Refuse,
 }
 
@@ -101,13 +101,13 @@ pub enum Severity {
     Unknown,
     /// Negligible impact.
     Negligible,
-    /// A CVSS score from 0.1.
+    /// A CVSS score of 0.1 to 3.9.
     Low,
-    /// From 4.0.
+    /// A CVSS score of 4.0 to 6.9.
     Medium,
-    /// From 7.0.
+    /// A CVSS score of 7.0 to 8.9.
     High,
-    /// From 9.0.
+    /// A CVSS score of 9.0 or higher.
     Critical,
 }
 

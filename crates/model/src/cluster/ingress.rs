@@ -25,7 +25,7 @@ pub struct Front {
     pub tls: FrontTls,
     /// User-defined annotations for the Ingress or Gateway.
     pub annotations: BTreeMap<String, String>,
-    /// The settings of Google's load balancer; present exactly when it is one.
+    /// The Google Cloud load balancer settings; `None` for any other kind of load balancer.
     pub google: Option<GoogleLoadBalancer>,
 }
 
@@ -34,12 +34,12 @@ pub struct Front {
 pub enum RouteKind {
     /// An Ingress of this class.
     Ingress {
-        /// Its class.
+        /// The IngressClass name.
         class: ObjectName,
     },
     /// A Gateway of this class, and routes.
     Gateway {
-        /// Its class.
+        /// The GatewayClass name.
         class: ObjectName,
     },
     /// Routes on a Gateway that Vaultyard does not manage.
@@ -69,7 +69,7 @@ pub enum FrontTls {
 /// Google Cloud load balancer settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GoogleLoadBalancer {
-    /// A reserved address.
+    /// The name of a reserved static IP address.
     pub static_address: Option<GoogleName>,
     /// The SSL policy, which limits TLS versions and ciphers.
     pub ssl_policy: Option<GoogleName>,
@@ -93,11 +93,11 @@ pub struct Monitoring {
 /// A metrics collector.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Collector {
-    /// Google Cloud Managed Service for Prometheus, by `PodMonitoring`.
+    /// Google Cloud Managed Service for Prometheus, configured with a `PodMonitoring`.
     Google,
     /// A Prometheus managed by prometheus-operator, configured with a `PodMonitor`.
     Operator {
-        /// The labels that it selects monitors and rules by.
+        /// The labels that Prometheus uses to select monitors and rules.
         labels: BTreeMap<String, String>,
         /// Its namespace; `None` for any.
         namespace: Option<ObjectName>,
@@ -142,7 +142,7 @@ impl ObjectName {
         DnsName::new(text).ok().filter(|_| !text.ends_with('.')).map(Self)
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         self.0.as_str()
     }
@@ -153,7 +153,7 @@ impl ObjectName {
 pub struct GoogleName(String);
 
 impl GoogleName {
-    /// The longest name, in characters.
+    /// The maximum name length, in characters.
     pub const LONGEST: usize = 63;
 
     /// Returns the name if it is valid.
@@ -165,7 +165,7 @@ impl GoogleName {
         (well_formed && text.len() <= Self::LONGEST).then(|| Self(text.to_owned()))
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0
     }

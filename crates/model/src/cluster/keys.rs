@@ -20,7 +20,7 @@ pub enum Encryption {
     },
     /// A key in AWS KMS.
     AwsKms {
-        /// Its id, ARN or alias.
+        /// The key's ID, ARN or alias.
         key: AwsKey,
         /// The key's region.
         region: AwsRegion,
@@ -54,26 +54,26 @@ pub enum Encryption {
 pub struct Transit {
     /// The address of that cluster.
     pub address: Web,
-    /// Where the engine is mounted.
+    /// The mount path of the secrets engine.
     pub mount: EnginePath,
     /// The name of the key.
     pub key: EnginePath,
-    /// The CA certificate that verifies it; `None` for the system's CAs.
+    /// The CA certificate that verifies that cluster; `None` for the system's CAs.
     pub ca_file: Option<PathBuf>,
-    /// How Vaultyard gets a token there.
+    /// The method for authenticating to that cluster.
     pub login: TransitLogin,
 }
 
 /// How to obtain a token for another cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TransitLogin {
-    /// From an externally renewed file, which is read on each use.
+    /// Read it from an externally renewed file on each use.
     TokenFile(PathBuf),
-    /// By the Kubernetes auth method, with the token of a service account.
+    /// Log in with the Kubernetes auth method and a service account token.
     Kubernetes {
-        /// Where the auth method is mounted.
+        /// The mount path of the auth method.
         mount: EnginePath,
-        /// The role there.
+        /// The role to log in as.
         role: EnginePath,
         /// The file with the service account's token.
         token_file: PathBuf,
@@ -88,16 +88,16 @@ pub enum Store {
         /// An absolute path.
         path: Option<PathBuf>,
     },
-    /// A bucket of Google Cloud Storage.
+    /// A Google Cloud Storage bucket.
     GoogleStorage {
-        /// Its name.
+        /// The bucket name.
         bucket: Bucket,
         /// The object name prefix.
         prefix: Prefix,
     },
     /// A bucket in S3 or an S3-compatible store.
     S3 {
-        /// Its name.
+        /// The bucket name.
         bucket: Bucket,
         /// The object name prefix.
         prefix: Prefix,

@@ -7,15 +7,15 @@ use super::{Egress, ObjectName};
 /// User settings for all objects and pods, in addition to Vaultyard's own.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Kubernetes {
-    /// Secrets with the credentials of registries.
+    /// The image pull Secrets.
     pub pull_secrets: Vec<ObjectName>,
-    /// Labels of every object and pod.
+    /// The labels added to every object and pod.
     pub labels: BTreeMap<String, String>,
-    /// Annotations of every object and pod.
+    /// The annotations added to every object and pod.
     pub annotations: BTreeMap<String, String>,
-    /// Where the servers run.
+    /// The scheduling constraints for server pods.
     pub servers: Placement,
-    /// Where proxies and controllers run.
+    /// The scheduling constraints for proxy and controller pods.
     pub services: Placement,
     /// Additional egress rules for the servers.
     pub egress: Vec<Egress>,
@@ -32,7 +32,7 @@ pub struct Placement {
     pub priority_class: Option<ObjectName>,
 }
 
-/// Which taints are tolerated.
+/// A toleration for node taints.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Toleration {
     /// The taint key; `None` matches any.

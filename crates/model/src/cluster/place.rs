@@ -20,7 +20,7 @@ macro_rules! text {
                 check(text).then(|| Self(text.to_owned()))
             }
 
-            /// The text.
+            /// Returns the value as a string slice.
             pub fn as_str(&self) -> &str {
                 &self.0
             }
@@ -69,7 +69,7 @@ text! {
     }
 }
 text! {
-    /// SHA-256, as `sha256sum` prints it.
+    /// A SHA-256 checksum in hexadecimal, as `sha256sum` prints it.
     Checksum, |text| text.len() == 64 && text.chars().all(|c| matches!(c, '0'..='9' | 'a'..='f'))
 }
 text! {
@@ -182,7 +182,7 @@ pub struct Web {
 }
 
 impl Web {
-    /// Reads `https://kms.example:8443`, or `http://127.0.0.1:8080`.
+    /// Parses an address such as `https://kms.example:8443` or `http://127.0.0.1:8080`.
     pub fn new(text: &str) -> Option<Self> {
         Self::parse(text).filter(|web| web.tls || web.is_this_machine())
     }
@@ -232,7 +232,7 @@ impl fmt::Display for Web {
     }
 }
 
-/// Reads `vault.example:8200`, `10.0.0.1` or `[::1]:53`.
+/// Parses an address such as `vault.example:8200`, `10.0.0.1` or `[::1]:53`.
 pub(super) fn host_and_port(text: &str, default: u16) -> Option<Address> {
     let (host, port) = match text.rsplit_once(':') {
         Some((host, port)) if !port.ends_with(']') => {
@@ -284,30 +284,30 @@ impl Page {
 pub struct NameServer(Address);
 
 impl NameServer {
-    /// Reads `ns1.example.com`, `10.0.0.1:5300` or `[::1]`.
+    /// Parses an address such as `ns1.example.com`, `10.0.0.1:5300` or `[::1]`.
     pub fn new(text: &str) -> Option<Self> {
         host_and_port(text, 53).map(Self)
     }
 
-    /// Host and port.
+    /// Returns the host and port.
     pub fn address(&self) -> &Address {
         &self.0
     }
 }
 
-/// Where a KMIP server listens.
+/// The address of a KMIP server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KmipServer(pub Address);
 
 impl KmipServer {
-    /// Reads `kms.example.com` or `10.0.0.1:5696`.
+    /// Parses an address such as `kms.example.com` or `10.0.0.1:5696`.
     pub fn new(text: &str) -> Option<Self> {
         host_and_port(text, 5696).map(Self)
     }
 }
 
 impl ImageReference {
-    /// Its registry, with the port if one is named.
+    /// Returns the registry host, including the port if there is one.
     pub fn host(&self) -> &str {
         self.0.split('/').next().unwrap_or_default()
     }

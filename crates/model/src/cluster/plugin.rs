@@ -11,9 +11,9 @@ use crate::Version;
 pub struct Plugin {
     /// The plugin type.
     pub kind: PluginKind,
-    /// The type of its mounts, or of the seal.
+    /// The plugin name, which is also the mount or seal type.
     pub name: PluginName,
-    /// Its own version.
+    /// The plugin version.
     pub version: Version,
     /// The checksum of the binary.
     pub checksum: Checksum,
@@ -45,7 +45,7 @@ pub enum PluginSource {
     File(PathBuf),
     /// A file in an image.
     Image {
-        /// The image.
+        /// The reference of the image that contains the binary.
         name: ImageReference,
         /// The file name, if the document specifies it.
         file: Option<String>,
@@ -59,7 +59,7 @@ pub enum PluginSource {
 pub struct Registered {
     /// The plugin type.
     pub kind: PluginKind,
-    /// The type of its mounts.
+    /// The plugin name, which is also the mount type.
     pub name: String,
     /// The version with a `v` prefix; empty if unversioned.
     pub version: String,

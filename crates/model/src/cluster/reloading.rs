@@ -9,7 +9,7 @@ use crate::Value;
 /// A top-level server setting that SIGHUP reloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reloaded {
-    /// Its name, lower case.
+    /// The setting name, in lower case.
     pub name: &'static str,
     /// The valid values. A running server logs and ignores any other value, then fails at its next start.
     pub values: &'static [&'static str],
@@ -32,7 +32,7 @@ pub fn reloaded(key: &str) -> Option<&'static Reloaded> {
 /// The action required to apply a change of the declared server configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ConfigurationChange {
-    /// They are the same.
+    /// The configuration is unchanged.
     None,
     /// The running server reloads it.
     Reload,

@@ -16,7 +16,7 @@ pub struct Resources {
 pub struct Requests {
     /// The CPU request.
     pub cpu: Cpu,
-    /// In bytes.
+    /// The memory request, in bytes.
     pub memory: u64,
 }
 
@@ -25,7 +25,7 @@ pub struct Requests {
 pub struct Limits {
     /// The CPU limit; `None` for unlimited.
     pub cpu: Option<Cpu>,
-    /// In bytes. Kubernetes kills a server that exceeds it.
+    /// The memory limit, in bytes. Kubernetes kills a server that exceeds it.
     pub memory: u64,
 }
 

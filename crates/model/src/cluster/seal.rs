@@ -32,7 +32,7 @@ pub enum Seal {
 pub struct TransitSeal {
     /// The address of that cluster.
     pub address: Web,
-    /// Where the engine is mounted.
+    /// The mount path of the secrets engine.
     pub mount_path: EnginePath,
     /// The name of the key.
     pub key_name: EnginePath,
@@ -49,13 +49,13 @@ pub struct TransitSeal {
 /// A seal that uses a key in Google Cloud KMS.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GoogleSeal {
-    /// The project.
+    /// The Google Cloud project ID.
     pub project: GooglePart,
-    /// The location.
+    /// The location of the key ring.
     pub region: GooglePart,
-    /// The key ring.
+    /// The name of the key ring.
     pub key_ring: GooglePart,
-    /// The key.
+    /// The name of the key in the key ring.
     pub crypto_key: GooglePart,
     /// The credentials file; `None` for the platform's credentials.
     pub credentials: Option<PathBuf>,
@@ -66,7 +66,7 @@ pub struct GoogleSeal {
 pub struct AwsSeal {
     /// The key's region.
     pub region: AwsRegion,
-    /// Its id, ARN or alias.
+    /// The key's ID, ARN or alias.
     pub kms_key_id: AwsKey,
     /// A custom endpoint.
     pub endpoint: Option<Web>,
@@ -75,22 +75,22 @@ pub struct AwsSeal {
 /// A seal that uses a key in Azure Key Vault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AzureSeal {
-    /// The tenant.
+    /// The Azure tenant ID.
     pub tenant_id: AzurePart,
-    /// The vault.
+    /// The name of the key vault.
     pub vault_name: AzurePart,
-    /// The key.
+    /// The name of the key in the vault.
     pub key_name: AzurePart,
 }
 
 /// A key in a hardware security module.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pkcs11Seal {
-    /// The module's library, where the server runs.
+    /// The path of the PKCS#11 library on the server's host.
     pub library: PathBuf,
-    /// The token.
+    /// The label of the token that holds the key.
     pub token_label: Label,
-    /// The key.
+    /// The label of the key.
     pub key_label: Label,
     /// The file with the PIN.
     pub pin_file: PathBuf,
@@ -101,9 +101,9 @@ pub struct Pkcs11Seal {
 /// A key at a KMIP server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KmipSeal {
-    /// The server.
+    /// The KMIP server's address.
     pub endpoint: KmipServer,
-    /// The key.
+    /// The key's ID on the KMIP server.
     pub kms_key_id: Label,
     /// The client certificate.
     pub client_cert: PathBuf,
@@ -111,7 +111,7 @@ pub struct KmipSeal {
     pub client_key: PathBuf,
     /// The CA certificate that verifies the server; `None` for the system's CAs.
     pub ca_cert: Option<PathBuf>,
-    /// The name in the server's certificate, if it is not its host's.
+    /// The expected name in the server's certificate, if it differs from the host name.
     pub server_name: Option<Label>,
     /// The encryption algorithm.
     pub encrypt_alg: Option<Label>,

@@ -42,6 +42,6 @@ pub trait Challenges: Send + Sync {
     /// Removes the responses, ignoring any that are absent.
     ///
     /// # Errors
-    /// [`ChallengeError`], retryable or fatal.
+    /// [`ChallengeError`] if the responses cannot be removed.
     async fn withdraw(&self, proofs: &[Proof]) -> Result<(), ChallengeError>;
 }

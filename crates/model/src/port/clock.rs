@@ -13,6 +13,6 @@ pub trait Random: Send + Sync {
     /// Fills the buffer.
     ///
     /// # Errors
-    /// The text of the operating system's error.
+    /// Returns the operating system's error message if its random number generator fails.
     fn fill(&self, bytes: &mut [u8]) -> Result<(), String>;
 }

@@ -23,7 +23,7 @@ pub trait Host: Send + Sync {
     /// Returns the last error in the server's log.
     fn last_error(&self) -> Option<String>;
 
-    /// Returns what the running process has used so far.
+    /// Returns the cumulative resource usage of the running process.
     fn usage(&self) -> Option<Usage>;
 
     /// Stops the process with this signal and waits for it to exit. It is restarted immediately.

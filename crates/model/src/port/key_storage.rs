@@ -17,7 +17,7 @@ pub enum KeyStorageError {
 }
 
 impl KeyStorageError {
-    /// Whether it is worth trying again without a change.
+    /// Returns whether a retry may succeed.
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Retryable(_))
     }
@@ -33,7 +33,7 @@ pub trait KeyEncryption: Send + Sync {
     /// given again to [`unwrap_key`](Self::unwrap_key).
     ///
     /// # Errors
-    /// [`KeyStorageError`], retryable or fatal.
+    /// [`KeyStorageError`] if the key-encryption key cannot be used.
     async fn wrap_key(&self, key: &Secret, context: &[u8]) -> Result<WrappedKey, KeyStorageError>;
 
     /// Decrypts the output of [`wrap_key`](Self::wrap_key), even if an older key version produced it.
@@ -44,7 +44,7 @@ pub trait KeyEncryption: Send + Sync {
     -> Result<Secret, KeyStorageError>;
 }
 
-/// The storage of a key-encryption key's text.
+/// The storage that holds a key-encryption key in text form.
 #[async_trait]
 pub trait KeyText: Send + Sync {
     /// Describes the location for users.
@@ -53,11 +53,11 @@ pub trait KeyText: Send + Sync {
     /// Reads the current text; `None` if there is none.
     ///
     /// # Errors
-    /// [`KeyStorageError`], retryable or fatal.
+    /// [`KeyStorageError`] if the storage cannot be read.
     async fn read(&self) -> Result<Option<Secret>, KeyStorageError>;
 }
 
-/// A data key under a key-encryption key.
+/// A data key encrypted with a key-encryption key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WrappedKey {
     /// The wrapping key and its version: a KMS resource name, or `local/<fingerprint>`.
@@ -97,7 +97,7 @@ pub trait KeyStore: Send + Sync {
     /// Deletes a probe. Nothing else can be deleted through this port.
     ///
     /// # Errors
-    /// [`KeyStorageError`].
+    /// [`KeyStorageError`] if the probe cannot be deleted.
     async fn discard_probe(&self, probe: &str) -> Result<(), KeyStorageError>;
 }
 
@@ -110,12 +110,12 @@ pub enum Create {
     Exists,
 }
 
-/// An object of a store.
+/// An object in a key store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Object {
-    /// Its bytes.
+    /// The object's content.
     pub bytes: Vec<u8>,
-    /// Its version.
+    /// The version that the store assigned to the object.
     pub version: u64,
 }
 

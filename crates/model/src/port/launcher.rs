@@ -41,7 +41,7 @@ pub trait Launcher: Send + Sync {
     /// Returns the last error in the server's log.
     fn last_error(&self, server: &ServerName) -> Option<String>;
 
-    /// Returns what the process with this id has used so far.
+    /// Returns the cumulative resource usage of the process with this ID.
     fn usage(&self, pid: u32) -> Option<Usage>;
 
     /// Rotates the server's audit file if it exceeds the size limit, and makes the server open a new one. Returns
@@ -59,10 +59,10 @@ pub trait Launcher: Send + Sync {
 /// A started process. Dropping it kills the process, so that nothing runs unsupervised.
 #[async_trait]
 pub trait Running: Send + Sync {
-    /// Its process id.
+    /// Returns the process ID.
     fn pid(&self) -> u32;
 
-    /// When it was started.
+    /// Returns the start time.
     fn since(&self) -> Timestamp;
 
     /// Waits until the process exits. It can be awaited repeatedly or concurrently, always with the same result.

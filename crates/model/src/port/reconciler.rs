@@ -23,7 +23,7 @@ pub trait Reconciler: Send {
 /// The result of one reconcile round.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReconcileOutcome {
-    /// The name of the step that was done, if one was.
+    /// The name of the step that was performed, if any.
     pub did: Option<&'static str>,
     /// Why the desired state is not reached yet; `None` if it is.
     pub waiting: Option<Waiting>,
@@ -31,7 +31,7 @@ pub struct ReconcileOutcome {
     pub next: Duration,
 }
 
-/// What a reconciler is waiting for.
+/// The reason why a reconciler is waiting.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Waiting {
     /// The reconciler's reason, formatted for users.
@@ -49,7 +49,7 @@ pub struct Report {
     pub waiting: Option<Waiting>,
     /// Whether any round has completed.
     pub begun: bool,
-    /// See [`Reconciler::found`].
+    /// Details for the healthy condition's message. See [`Reconciler::found`].
     pub found: Option<String>,
 }
 

@@ -39,8 +39,8 @@ pub struct VersionChange {
 const FRESH: SignedDuration = SignedDuration::from_mins(30);
 
 impl VersionChange {
-    /// Returns whether the snapshot covers a change that has `begun` or begins `now`. A skipped snapshot covers a new
-    /// start only if none is `wanted` this time either.
+    /// Returns whether the snapshot covers a change that has `begun` or begins `now`. If the snapshot was skipped, a
+    /// new change is covered only if no snapshot is `wanted`.
     pub fn covers(&self, begun: bool, wanted: bool, now: Timestamp) -> bool {
         let of_use = self.snapshot.is_some() || !wanted;
         begun || of_use && now.duration_since(self.taken) < FRESH

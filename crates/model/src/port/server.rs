@@ -16,7 +16,7 @@ pub enum CallError {
     /// The request was sent but got no complete response, so it may or may not have taken effect.
     #[error("did not answer: {0}")]
     NoAnswer(String),
-    /// Answered with an error.
+    /// The server returned an error response.
     #[error("answered {status}: {}", errors.join("; "))]
     Refused {
         /// The HTTP status.
@@ -32,9 +32,9 @@ pub enum CallError {
 /// The kind of a cluster's key shares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyKind {
-    /// They unseal a server.
+    /// Unseal keys, which unseal a server.
     Unseal,
-    /// They generate root tokens. The servers' seal does the unsealing.
+    /// Recovery keys, which generate root tokens. The seal unseals the servers.
     Recovery,
 }
 
@@ -49,29 +49,29 @@ pub struct InitialKeys {
 /// The unauthenticated API of one server.
 #[async_trait]
 pub trait Server: Send + Sync {
-    /// `GET sys/health`.
+    /// Returns the server's health (`GET sys/health`).
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn health(&self) -> Result<Health, CallError>;
 
-    /// `GET sys/seal-status`.
+    /// Returns the seal status (`GET sys/seal-status`).
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn seal_status(&self) -> Result<SealStatus, CallError>;
 
-    /// `GET sys/leader`.
+    /// Returns the server's view of the leader (`GET sys/leader`).
     ///
     /// # Errors
-    /// [`CallError`]; 503 while sealed.
+    /// [`CallError`] if the request fails. The server returns 503 while sealed.
     async fn leader(&self) -> Result<LeaderSeen, CallError>;
 
-    /// `PUT sys/init`. Anything but `Ok` leaves the outcome unknown, whatever the status says. `kind`
+    /// Initialises the server (`PUT sys/init`). Any error leaves the outcome unknown, regardless of the status. `kind`
     /// must match the server's configuration, or the server rejects the call.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn initialise(
         &self,
         kind: KeyKind,
@@ -89,7 +89,7 @@ pub trait Server: Send + Sync {
     /// Discards the shares submitted so far.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn reset_unseal(&self) -> Result<SealStatus, CallError>;
 
     /// Submits one share.
@@ -97,24 +97,24 @@ pub trait Server: Send + Sync {
     /// `migrate` must equal [`SealStatus::migration`], or the server rejects the call.
     ///
     /// # Errors
-    /// [`CallError`]; 400 on the last share when one of them was wrong.
+    /// [`CallError`] if the request fails. The server returns 400 on the last share when one of them was wrong.
     async fn unseal(&self, share: &Secret, migrate: bool) -> Result<SealStatus, CallError>;
 }
 
 /// The cluster's API, authenticated as Vaultyard.
 #[async_trait]
 pub trait Operator: Send + Sync {
-    /// The raft configuration, from the leader.
+    /// Returns the raft configuration reported by the leader.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn peers(&self) -> Result<Vec<Peer>, CallError>;
 
     /// Counts the voters in the raft configuration, which determines quorum. Includes nodes that are not servers of
     /// this cluster and so have no [`Peer`].
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn voters(&self) -> Result<usize, CallError> {
         Ok(self.peers().await?.iter().filter(|peer| peer.voter).count())
     }
@@ -123,24 +123,24 @@ pub trait Operator: Send + Sync {
     /// it is alive.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn probe(&self, leader: &ServerName) -> Result<(), CallError>;
 
     /// Makes the leader commit a dummy write, to reveal which followers it reaches.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn advance(&self) -> Result<(), CallError>;
 
     /// Reads the secret at this path in Vaultyard's own mount from the leader, if it exists.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn read_own(&self, path: &str) -> Result<Option<BTreeMap<String, String>>, CallError>;
 
-    /// Takes a server out of the raft configuration.
+    /// Removes a server from the raft configuration.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     async fn remove_peer(&self, server: &ServerName) -> Result<(), CallError>;
 }

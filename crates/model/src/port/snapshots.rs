@@ -16,7 +16,7 @@ pub const PIECE: usize = 8 * 1024 * 1024;
 pub struct Stored {
     /// Its name within the store.
     pub name: String,
-    /// Its size.
+    /// Its size, in bytes.
     pub bytes: u64,
 }
 
@@ -26,10 +26,10 @@ pub trait Pieces: Send {
     /// Returns the total size in bytes.
     fn length(&self) -> u64;
 
-    /// The next piece, of [`PIECE`] bytes unless it is the last; `None` after that.
+    /// Returns the next chunk, or `None` at the end. Every chunk but the last has [`PIECE`] bytes.
     ///
     /// # Errors
-    /// The I/O error.
+    /// Fails if the source cannot be read.
     async fn next(&mut self) -> io::Result<Option<Vec<u8>>>;
 }
 
@@ -49,7 +49,7 @@ pub trait SnapshotStore: Send + Sync {
     /// store reports that the object does not exist.
     ///
     /// # Errors
-    /// [`KeyStorageError`], retryable or fatal.
+    /// [`KeyStorageError`] if the store cannot be read.
     async fn read(
         &self,
         name: &str,
@@ -66,6 +66,6 @@ pub trait SnapshotStore: Send + Sync {
     /// Removes an object. A missing object is not an error.
     ///
     /// # Errors
-    /// [`KeyStorageError`], retryable or fatal.
+    /// [`KeyStorageError`] if the object cannot be removed.
     async fn remove(&self, name: &str) -> Result<(), KeyStorageError>;
 }

@@ -17,7 +17,7 @@ pub enum Record {
 }
 
 impl Record {
-    /// All of them.
+    /// All record kinds.
     pub const ALL: [Self; 3] = [Self::Intent, Self::Answer, Self::Released];
 
     /// The file name.
@@ -33,7 +33,7 @@ impl Record {
 /// The unsealer's records on one server's volume. Survives a wipe of the server's data.
 #[async_trait]
 pub trait Volume: Send + Sync {
-    /// Reads a record; `None` when it is not there.
+    /// Reads a record. Returns `None` if it does not exist.
     ///
     /// # Errors
     /// [`KeyStorageError`] if its existence or content cannot be determined.
@@ -45,9 +45,9 @@ pub trait Volume: Send + Sync {
     /// [`KeyStorageError`]. The record is then unchanged.
     async fn write(&self, record: Record, bytes: &[u8]) -> Result<(), KeyStorageError>;
 
-    /// Removes a record; nothing happens when it is not there.
+    /// Removes a record. A missing record is not an error.
     ///
     /// # Errors
-    /// [`KeyStorageError`].
+    /// [`KeyStorageError`] if the record cannot be removed.
     async fn remove(&self, record: Record) -> Result<(), KeyStorageError>;
 }

@@ -19,7 +19,7 @@ impl RecordName {
     /// Validates the text. Non-ASCII names must be in Punycode (`xn--...`).
     ///
     /// # Errors
-    /// [`NameError`] for the first label that is wrong.
+    /// [`NameError`] for the first invalid label.
     pub fn new(text: &str) -> Result<Self, NameError> {
         let text = text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase();
         if text.len() > 253 {
@@ -48,7 +48,7 @@ impl RecordName {
         Self(host.as_str().to_owned())
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -74,12 +74,12 @@ pub enum RecordKind {
     Aaaa,
     /// An alias for another name.
     Cname,
-    /// A text.
+    /// A text record.
     Txt,
 }
 
 impl RecordKind {
-    /// All of them.
+    /// All managed record types.
     pub const ALL: [Self; 4] = [Self::A, Self::Aaaa, Self::Cname, Self::Txt];
 
     /// Returns the name used in zone files.
@@ -104,12 +104,12 @@ impl fmt::Display for RecordKind {
     }
 }
 
-/// All records of one name and kind.
+/// All records with the same name and type.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RecordSet {
-    /// The name.
+    /// The fully qualified record name.
     pub name: RecordName,
-    /// The kind.
+    /// The record type.
     pub kind: RecordKind,
     /// The TTL, in seconds.
     pub ttl: u32,
@@ -127,7 +127,7 @@ pub struct ZoneChange {
 }
 
 impl ZoneChange {
-    /// Whether nothing changes.
+    /// Returns whether the change adds and removes nothing.
     pub fn is_empty(&self) -> bool {
         self.remove.is_empty() && self.add.is_empty()
     }
@@ -147,14 +147,14 @@ pub enum ZoneError {
     Moved(String),
 }
 
-/// A zone.
+/// A DNS zone at a provider.
 #[async_trait]
 pub trait DnsZone: Send + Sync {
     /// Returns the authoritative servers if the provider knows them, or an empty list for a private zone. `None` means
     /// that the zone's NS records apply.
     ///
     /// # Errors
-    /// [`ZoneError`]
+    /// [`ZoneError`] if the provider cannot be queried.
     async fn name_servers(&self) -> Result<Option<Vec<Address>>, ZoneError> {
         Ok(None)
     }
@@ -168,7 +168,7 @@ pub trait DnsZone: Send + Sync {
     /// Returns the current record sets for one name.
     ///
     /// # Errors
-    /// [`ZoneError`]
+    /// [`ZoneError`] if the zone cannot be read.
     async fn named(&self, name: &RecordName) -> Result<Vec<RecordSet>, ZoneError>;
 
     /// Applies the change atomically.

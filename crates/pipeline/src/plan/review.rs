@@ -1,4 +1,4 @@
-//! What an approver must know about a release besides its changed fields.
+//! Information for approvers about a release, in addition to its changed fields.
 
 use std::collections::BTreeSet;
 

@@ -25,7 +25,7 @@ const fn release(major: u64, minor: u64, patch: u64) -> Release {
 /// An upgrade path between two minor versions.
 #[derive(Debug, PartialEq, Eq)]
 pub struct MinorUpgrade {
-    /// The software.
+    /// The software that this row applies to.
     pub software: Software,
     /// The starting minor version, at any patch level.
     pub from: Minor,
@@ -81,7 +81,7 @@ pub const LATER_MINORS: [(Software, &str); 1] = [(
 /// Kubernetes", upgrading).
 #[derive(Debug)]
 pub struct Pair {
-    /// The software.
+    /// The software that this row applies to.
     pub software: Software,
     /// The minor version.
     pub minor: Minor,
@@ -110,11 +110,11 @@ pub const PAIRS: [Pair; 2] = [
 /// Releases that fix vulnerabilities.
 #[derive(Debug, PartialEq, Eq)]
 pub struct SecurityFix {
-    /// The software.
+    /// The software that this row applies to.
     pub software: Software,
     /// The first fixed release of each minor version, in ascending order. Earlier minor versions are affected.
     pub since: &'static [Release],
-    /// The advisories.
+    /// The IDs of the fixed advisories.
     pub what: &'static str,
     /// The source of this row.
     pub source: &'static str,
@@ -158,7 +158,7 @@ pub const SECURITY_FIXES: [SecurityFix; 5] = [
 /// Built-in mount types that a minor version removes.
 #[derive(Debug)]
 pub struct Removed {
-    /// The software.
+    /// The software that this row applies to.
     pub software: Software,
     /// The first minor version without them.
     pub since: Minor,

@@ -16,7 +16,7 @@ use crate::store::StoreError;
 /// The timeout for the response headers.
 const ANSWERING: Duration = Duration::from_secs(120);
 const MOST_REDIRECTS: usize = 5;
-/// How much of an error response is read, in bytes.
+/// The maximum number of bytes read from an error response.
 const REFUSAL: usize = 16 * 1024;
 
 /// A request to a registry.
@@ -24,7 +24,7 @@ pub(super) struct Question<'a> {
     /// The operation, for error messages, such as `fetch sha256:…`.
     pub(super) act: &'a str,
     pub(super) method: Method,
-    /// Joined to the registry's address.
+    /// The request path, relative to the registry's base URL.
     pub(super) path: &'a str,
     pub(super) headers: &'a [(HeaderName, HeaderValue)],
     pub(super) body: Option<Bytes>,

@@ -22,7 +22,7 @@ const DEADLINE: Duration = Duration::from_secs(10);
 const FIRST_ANSWER: Duration = Duration::from_secs(15);
 
 pub(super) struct Host {
-    /// The name as users write it.
+    /// The registry name as it appears in image references.
     pub(super) name: String,
     pub(super) http: reqwest::Client,
     pub(super) logins: Arc<dyn Logins>,

@@ -20,7 +20,7 @@ impl Repository {
     /// Returns all tags, or none if the registry does not list them.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the registry is unavailable, denies access or returns an invalid list.
     pub async fn tags(&self) -> Result<Vec<String>, StoreError> {
         let read = |body: &[u8]| Some(serde_json::from_slice::<Tags>(body).ok()?.tags);
         let listed = self.list("list tags", "tags/list?n=1000", "application/json", read);
@@ -79,7 +79,7 @@ impl Repository {
     }
 }
 
-/// `<URL>; rel="next"` (RFC 8288).
+/// Parses the next page's URL from a `Link` header: `<URL>; rel="next"` (RFC 8288).
 fn next_page(link: &str) -> Option<&str> {
     let (url, rest) = link.trim().strip_prefix('<')?.split_once('>')?;
     rest.contains("next").then_some(url)

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::digest::Digest;
 
-/// Larger files are ignored.
+/// The maximum record size, in bytes. Larger files are ignored.
 const LARGEST: usize = 16 * 1024;
 
 /// The directory of upload records, if any. Write errors are ignored, because they only cause data to be resent.

@@ -93,7 +93,7 @@ impl Repository {
     }
 }
 
-/// `sha256-…`
+/// Returns the fallback tag for a subject, `sha256-HEX`.
 pub(crate) fn fallback_tag(subject: &Digest) -> String {
     format!("sha256-{}", subject.hex())
 }

@@ -22,7 +22,7 @@ use crate::store::{Arrival, Feed, StoreError};
 
 /// The chunk size in bytes, which is the most that may have to be resent.
 const PIECE: u64 = 8 << 20;
-/// The connection is dropped if the registry accepts no data for this long.
+/// The write timeout, after which the connection is dropped.
 const SILENCE: Duration = Duration::from_secs(60);
 /// The timeout for the response to a chunk. Some registries reread a large blob before accepting it.
 const CHECKING: Duration = Duration::from_secs(600);
@@ -39,13 +39,13 @@ struct Session {
 
 /// The result of sending a chunk.
 enum Outcome {
-    /// The registry accepted it and expects the next one.
+    /// The registry accepted the chunk and expects the next one.
     Taken(Session),
     /// The blob is complete.
     Complete,
-    /// It is unknown how much arrived.
+    /// The number of bytes that the registry received is unknown.
     Lost(String, Option<Duration>),
-    /// The registry rejected it.
+    /// The registry rejected the chunk.
     Refused(StatusCode, String),
 }
 

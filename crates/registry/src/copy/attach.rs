@@ -11,13 +11,13 @@ use crate::store::{Feed, Store, StoreError, checked_manifest};
 
 /// The empty config (image specification, "Guidance for an Empty Descriptor").
 const EMPTY: (&str, &[u8]) = ("application/vnd.oci.empty.v1+json", b"{}");
-/// The largest document that is read, in bytes.
+/// The maximum document size, in bytes.
 const LARGEST: u64 = 64 << 20;
 
 /// An artifact that refers to an image. Upload the blobs first, then the manifest by digest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Artefact {
-    /// The bytes of its manifest.
+    /// The serialized manifest.
     pub manifest: Vec<u8>,
     /// The blobs that the manifest references.
     pub blobs: Vec<Vec<u8>>,
@@ -29,7 +29,7 @@ pub struct Artefact {
 /// Attaches a document to `subject`, and returns its manifest's descriptor. Idempotent.
 ///
 /// # Errors
-/// [`StoreError`]
+/// Fails if a blob or the manifest cannot be uploaded.
 pub async fn attach(
     target: &Store,
     subject: &Descriptor,
@@ -64,7 +64,7 @@ pub async fn attach(
 /// Uploads a prepared artifact, such as a signature.
 ///
 /// # Errors
-/// [`StoreError`]
+/// Fails if a blob or the manifest cannot be uploaded.
 pub async fn attach_made(target: &Store, made: Artefact) -> Result<(), StoreError> {
     for blob in made.blobs {
         // Blobs are uploaded by digest, so the media type is irrelevant here.
@@ -76,7 +76,7 @@ pub async fn attach_made(target: &Store, made: Artefact) -> Result<(), StoreErro
 /// Returns all documents of this type that are attached to `subject`, each with its manifest's descriptor.
 ///
 /// # Errors
-/// [`CopyError`]
+/// Fails if the referrers cannot be listed or a document cannot be read.
 pub async fn attached(
     source: &Store,
     subject: &Digest,

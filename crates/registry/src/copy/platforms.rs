@@ -92,7 +92,7 @@ pub(super) async fn choose(
 /// Returns the image for one platform.
 ///
 /// # Errors
-/// [`CopyError::NoPlatform`], among others.
+/// Returns [`CopyError::NoPlatform`] if no image matches. Also fails if a manifest cannot be read.
 pub async fn one_image(
     source: &Store,
     found: Descriptor,

@@ -9,7 +9,7 @@ use crate::store::Arrival;
 pub struct Receipt {
     /// The digest of the copied image or index.
     pub digest: Digest,
-    /// How many blobs were sent.
+    /// The number of blobs sent.
     pub sent_blobs: u64,
     /// The number of blob bytes sent, including retransmissions.
     pub sent_bytes: u64,
@@ -21,7 +21,7 @@ pub struct Receipt {
     pub platforms: Vec<Platform>,
     /// The copied signatures, attestations and SBOMs, sorted by digest.
     pub companions: Vec<Descriptor>,
-    /// The skipped ones, which are listed but missing from the registry, or have an unsupported type.
+    /// The companions that were skipped because they are missing from the registry or have an unsupported type.
     pub left: Vec<Descriptor>,
 }
 

@@ -42,7 +42,7 @@ pub(super) struct Copying<'a> {
     pub(super) receipt: Mutex<Receipt>,
 }
 
-/// A future that calls itself must be boxed.
+/// A boxed future, which recursion requires.
 pub(super) type Boxed<'a> = Pin<Box<dyn Future<Output = Result<(), CopyError>> + Send + 'a>>;
 
 impl<'a> Copying<'a> {

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use crate::store::StoreError;
 
-/// Archives with more files are refused.
+/// The maximum number of files in an archive.
 const MOST_FILES: usize = 100_000;
 
 /// The offset and length of each file, by name.

@@ -23,7 +23,7 @@ pub(super) enum Answer {
 /// A credential helper invocation.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Reconciler {
-    /// `docker-credential-NAME`.
+    /// The helper executable, `docker-credential-NAME`.
     pub(super) program: String,
     /// The server to look up.
     pub(super) server: String,

@@ -72,7 +72,7 @@ impl<'a> Feed<'a> {
     /// Seeks to an offset. Skipped bytes are read only if there are listeners.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the skipped bytes cannot be read.
     pub async fn seek(&mut self, offset: u64) -> Result<(), StoreError> {
         if offset == self.at {
             return Ok(());
@@ -105,7 +105,7 @@ impl<'a> Feed<'a> {
     /// Returns up to `most` more bytes, or `None` at the end. The last bytes are returned only if the digest matches.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the blob is unreadable or does not match its descriptor, or the copy is stopped.
     pub async fn next(&mut self, most: usize) -> Result<Option<Bytes>, StoreError> {
         if self.at == self.blob.size {
             // Verify here too, because an empty blob also has a digest.
@@ -157,7 +157,7 @@ impl<'a> Feed<'a> {
     /// Reads the remaining bytes for the listeners, if any, and verifies the digest.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the blob is unreadable or does not match its descriptor, or the copy is stopped.
     pub async fn finish(&mut self) -> Result<(), StoreError> {
         if !self.listeners.is_empty() {
             self.go_to(self.checked);

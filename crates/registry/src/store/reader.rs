@@ -8,7 +8,7 @@ use super::StoreError;
 use crate::client::{Download, Repository};
 use crate::manifest::Descriptor;
 
-/// How much of a file is read at once, in bytes.
+/// The read buffer size for files, in bytes.
 const PIECE: usize = 128 * 1024;
 
 /// A blob reader that resumes after connection failures.
@@ -37,7 +37,7 @@ impl BlobReader {
     /// Returns the next chunk, or `None` at the end.
     ///
     /// # Errors
-    /// [`StoreError`]
+    /// Fails if the blob is truncated, or a read fails and cannot be resumed.
     pub async fn next(&mut self) -> Result<Option<Bytes>, StoreError> {
         match &mut self.0 {
             Source::Remote(download) => download.next().await,

@@ -20,7 +20,7 @@ pub use certificates::CERTIFICATES;
 pub use cluster::CLUSTER;
 pub use images::IMAGES;
 
-/// One controller.
+/// The definition of a controller.
 #[derive(Debug)]
 pub struct Controller {
     /// The `NAME` in `vaultyard controller NAME`.

@@ -51,7 +51,7 @@ pub fn proxies(cluster: &Cluster) -> i32 {
     zones.min(servers).max(servers.min(2))
 }
 
-/// The proxies.
+/// Returns the proxies' Deployment.
 pub(super) fn proxy(cluster: &Cluster, names: &Names, release: &Release) -> Object {
     let at_most = proxies(cluster) + SURGE;
     let leaving = leaving_seconds(cluster);

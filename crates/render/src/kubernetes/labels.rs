@@ -90,7 +90,7 @@ pub(super) fn pods_of_all(names: &Names) -> LabelSelector {
     LabelSelector { match_labels: Some(labels.into()), ..Default::default() }
 }
 
-/// Metadata with our labels.
+/// Returns object metadata with Vaultyard's labels.
 pub(super) fn metadata(
     names: &Names,
     scope: Scope,

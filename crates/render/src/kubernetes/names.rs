@@ -34,7 +34,7 @@ pub struct Names {
 }
 
 impl Names {
-    /// The names for this cluster.
+    /// Returns the object names for this cluster.
     pub fn for_cluster(cluster: &Cluster) -> Self {
         let common_labels = cluster.kubernetes.labels.clone();
         Self { common_labels, ..Self::new(&cluster.name, &cluster.namespace) }
@@ -60,7 +60,7 @@ impl Names {
         &self.common_labels
     }
 
-    /// The names for the cluster of this name in this namespace.
+    /// Creates the object names for a cluster name and namespace.
     pub fn new(cluster: &ClusterName, namespace: &Namespace) -> Self {
         Self {
             cluster: cluster.as_str().to_owned(),
@@ -74,8 +74,8 @@ impl Names {
         format!("{}-{ending}", self.cluster)
     }
 
-    /// The cluster's own name, which its `VaultCluster`, StatefulSet, proxy Service and the servers'
-    /// ServiceAccount and PodDisruptionBudget have too.
+    /// The cluster name. The `VaultCluster`, the StatefulSet, the proxy Service, and the servers' ServiceAccount and
+    /// PodDisruptionBudget all use it.
     pub fn cluster(&self) -> &str {
         &self.cluster
     }
@@ -100,7 +100,7 @@ impl Names {
         format!("{}-keep-keys", self.cluster_wide())
     }
 
-    /// The StatefulSet; also the ServiceAccount, PodDisruptionBudget and pods' prefix.
+    /// The name of the StatefulSet, its ServiceAccount and its PodDisruptionBudget, and the prefix of its pod names.
     pub fn stateful_set(&self) -> &str {
         &self.cluster
     }
@@ -216,8 +216,8 @@ impl Names {
         format!("{}-image-files", self.cluster())
     }
 
-    /// The optional objects, of which there is one per kind: the Ingress or Gateway, its route and policies, the
-    /// monitors and the rules.
+    /// The name shared by the optional objects: the Ingress or Gateway, its route and policies, the monitors and the
+    /// rules.
     pub fn front(&self) -> &str {
         &self.cluster
     }

@@ -1,4 +1,4 @@
-//! The two namespaces.
+//! The application and operations namespaces.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use super::labels::{Scope, metadata};
 use super::names::Names;
 use super::object::Object;
 
-/// The application and operations namespaces.
+/// Returns the application and operations namespaces.
 pub(super) fn namespaces(names: &Names) -> [Object; 2] {
     [namespace(names, names.namespace()), namespace(names, names.operations())]
 }

@@ -192,7 +192,7 @@ fn peer(names: &Names, component: Component, there: Scope, here: Scope) -> Netwo
     }
 }
 
-/// From these peers, or from everywhere when there are none.
+/// Returns an ingress rule for these peers, or for all sources if there are none.
 fn from(peers: Vec<NetworkPolicyPeer>, ports: &[i32]) -> NetworkPolicyIngressRule {
     NetworkPolicyIngressRule {
         from: (!peers.is_empty()).then_some(peers),

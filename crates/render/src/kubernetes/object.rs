@@ -7,16 +7,16 @@ use serde_json::Value as Json;
 
 use super::labels::INSTANCE;
 
-/// One object, as it is applied.
+/// A rendered Kubernetes object.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Object {
-    /// `apiVersion`.
+    /// The object's `apiVersion`.
     pub api_version: String,
-    /// `kind`.
+    /// The object's `kind`.
     pub kind: String,
     /// `metadata.namespace`, or `None` for cluster-scoped objects.
     pub namespace: Option<String>,
-    /// `metadata.name`.
+    /// The object's `metadata.name`.
     pub name: String,
     /// The whole object, including `apiVersion` and `kind`.
     pub body: Json,

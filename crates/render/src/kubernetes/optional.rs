@@ -33,9 +33,9 @@ pub(super) use monitoring::scrapers;
 /// A kind of object that is optional.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Resource {
-    /// `apiVersion`.
+    /// The `apiVersion` of the kind.
     pub api_version: &'static str,
-    /// `kind`.
+    /// The name of the kind.
     pub kind: &'static str,
     /// Its resource name in RBAC rules.
     pub plural: &'static str,

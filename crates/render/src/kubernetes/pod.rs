@@ -16,17 +16,17 @@ use super::names::Names;
 /// The user and group ID of every process. Sharing it lets the unsealer signal the server and modify its files without
 /// any capability.
 pub const USER: u32 = 65532;
-/// The API of servers and of the proxy.
+/// The API port of the servers and proxies.
 pub const API: i32 = API_PORT as i32;
-/// Raft and request forwarding.
+/// The port for Raft and request forwarding.
 pub const CLUSTER: i32 = CLUSTER_PORT as i32;
-/// The unsealer's peer API, with mutual TLS.
+/// The port of the unsealer's peer API, which uses mutual TLS.
 pub const UNSEALER: i32 = 8203;
-/// Plain HTTP for kubelet and metrics: `/alive`, `/ready` and more.
+/// The plain HTTP port for probes, such as `/alive` and `/ready`, and for metrics.
 pub const PROBES: i32 = 8204;
 /// The directory of the document.
 pub const DOCUMENT_FOLDER: &str = "/vaultyard/document";
-/// The file in it, which is the key in the ConfigMap.
+/// The document's file name, which is also its key in the ConfigMap.
 pub const DOCUMENT_FILE: &str = "cluster.yaml";
 /// The directory of the certificates.
 pub const CERTIFICATES_FOLDER: &str = "/vaultyard/certificates";
@@ -91,7 +91,7 @@ pub(super) fn container(name: &str, image: &str) -> Container {
     }
 }
 
-/// A container that runs one of our controllers.
+/// Returns a container that runs a Vaultyard controller.
 pub(super) fn controller(name: &str, controller: &str, image: &str) -> Container {
     Container {
         args: Some(vec!["controller".to_owned(), controller.to_owned()]),
@@ -134,7 +134,7 @@ pub(super) fn document_variable() -> EnvVar {
     variable("VAULTYARD_DOCUMENT", format!("{DOCUMENT_FOLDER}/{DOCUMENT_FILE}"))
 }
 
-/// An environment variable.
+/// Returns an environment variable with a literal value.
 pub(super) fn variable(name: &str, value: impl Into<String>) -> EnvVar {
     EnvVar { name: name.to_owned(), value: Some(value.into()), value_from: None }
 }
@@ -147,12 +147,12 @@ fn variable_from(name: &str, field: &str) -> EnvVar {
     }
 }
 
-/// A field of the pod's own metadata.
+/// Returns a downward API selector for a field of the pod.
 pub(super) fn field_of(path: &str) -> ObjectFieldSelector {
     ObjectFieldSelector { api_version: Some("v1".to_owned()), field_path: path.to_owned() }
 }
 
-/// A port with a name.
+/// Returns a named container port.
 pub(super) fn port(name: &str, number: i32) -> ContainerPort {
     ContainerPort {
         name: Some(name.to_owned()),
@@ -187,12 +187,12 @@ pub(super) fn alive() -> Probe {
     probe("/alive", 10, 3)
 }
 
-/// A volume mounted for reading.
+/// Returns a read-only volume mount.
 pub(super) fn read(volume: &str, folder: &str) -> VolumeMount {
     VolumeMount { read_only: Some(true), ..write(volume, folder) }
 }
 
-/// A volume mounted for writing.
+/// Returns a writable volume mount.
 pub(super) fn write(volume: &str, folder: &str) -> VolumeMount {
     VolumeMount { name: volume.to_owned(), mount_path: folder.to_owned(), ..Default::default() }
 }
@@ -205,7 +205,7 @@ pub(super) fn mount(pod: &mut PodSpec, volume: Volume, mount: VolumeMount) {
     }
 }
 
-/// The volume with the document.
+/// Returns the volume with the document.
 pub(super) fn document(names: &Names) -> Volume {
     Volume {
         name: DOCUMENT.to_owned(),
@@ -214,7 +214,7 @@ pub(super) fn document(names: &Names) -> Volume {
     }
 }
 
-/// A volume from a Secret. The pod waits for the Secret, so that it never starts without its certificates.
+/// Returns a Secret volume. The pod waits for the Secret, so that it never starts without its certificates.
 pub(super) fn secret(name: &str, secret: String) -> Volume {
     Volume {
         name: name.to_owned(),
@@ -227,7 +227,7 @@ pub(super) fn secret(name: &str, secret: String) -> Volume {
     }
 }
 
-/// A volume from a Secret that may not exist yet.
+/// Returns a volume for a Secret that may not exist yet.
 pub(super) fn optional_secret(name: &str, secret: String) -> Volume {
     let mut volume = self::secret(name, secret);
     if let Some(source) = &mut volume.secret {
@@ -236,7 +236,7 @@ pub(super) fn optional_secret(name: &str, secret: String) -> Volume {
     volume
 }
 
-/// A volume from some entries of a Secret. The pod waits until all of them exist.
+/// Returns a volume with selected entries of a Secret. The pod waits until all of them exist.
 pub(super) fn secret_entries(name: &str, secret: String, entries: Vec<String>) -> Volume {
     let item = |entry: String| KeyToPath { key: entry.clone(), path: entry, mode: None };
     let mut volume = self::secret(name, secret);

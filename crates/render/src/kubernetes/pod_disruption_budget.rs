@@ -27,7 +27,7 @@ pub(super) fn for_proxies(cluster: &Cluster, names: &Names) -> Option<Object> {
     (deployment::proxies(cluster) > 1).then(|| budget(names, Component::Proxy, names.proxy(), 1))
 }
 
-/// An unready pod may always be evicted, because it often needs another node.
+/// Returns a PodDisruptionBudget. It always allows evicting an unready pod, which often needs another node.
 fn budget(names: &Names, component: Component, name: String, least: i32) -> Object {
     Object::from_resource(&PodDisruptionBudget {
         metadata: metadata(names, Scope::Application, Some(component), name),

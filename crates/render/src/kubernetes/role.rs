@@ -68,7 +68,7 @@ pub(super) fn tokens_of(account: String) -> PolicyRule {
     rule("", "serviceaccounts/token", [account], ["create"])
 }
 
-/// Unsealers may create and read keys. The Secrets are immutable, and only the probe may be deleted.
+/// Returns the unsealers' rules. They may create and read the immutable key Secrets, and delete only the probe.
 fn unsealer_rules(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
     let own = || [names.cluster().to_owned()];
     let mut rules = vec![
@@ -89,20 +89,20 @@ fn unsealer_rules(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
     rules
 }
 
-/// A token review has no name to restrict the rule to, and reveals only the owner of a token that the caller already
-/// has.
+/// Returns the ClusterRole and binding for token reviews. A review cannot be restricted by name, and reveals only the
+/// owner of a token that the caller already has.
 fn review_of_tokens(names: &Names) -> [Object; 2] {
     let rule = anywhere("authentication.k8s.io", &["tokenreviews"], "create");
     everywhere(names, names.cluster_wide(), vec![rule], names.token_reviewer())
 }
 
-/// Nodes and volumes cannot be restricted by name, because their names are not known in advance.
+/// Returns the ClusterRole and binding for reading nodes and volumes, whose names are not known in advance.
 fn looks_at_nodes(names: &Names) -> [Object; 2] {
     let rule = anywhere("", &["nodes", "persistentvolumes"], "get");
     everywhere(names, names.nodes(), vec![rule], names.node_reader())
 }
 
-/// DNS sources may be in any namespace, and are not secret.
+/// Returns the RBAC objects for reading DNS sources, which may be in any namespace and are not secret.
 pub(super) fn reads_sources(cluster: &Cluster, names: &Names) -> [Object; 2] {
     let kinds: BTreeSet<_> = cluster.dns.sources.iter().map(|source| source.kind).collect();
     let rule = |kind| {
@@ -129,7 +129,7 @@ fn anywhere(group: &str, resources: &[&str], verb: &str) -> PolicyRule {
     }
 }
 
-/// A ClusterRole of this name with these rules, for an account of the operations namespace.
+/// Returns a ClusterRole with these rules, and its binding to an account in the operations namespace.
 fn everywhere(names: &Names, name: String, rules: Vec<PolicyRule>, account: String) -> [Object; 2] {
     let metadata = metadata(names, Scope::Everywhere, None, name.clone());
     let role =

@@ -49,7 +49,7 @@ pub const TOKEN: &str = "token";
 pub const TRANSIT: &str = "transit-token";
 /// The container of the server.
 pub const SERVER: &str = "server";
-/// The sidecar.
+/// The name of the unsealer sidecar container.
 pub const UNSEALER: &str = "unsealer";
 /// The container that runs temporary servers.
 pub const RESTORE_TESTER: &str = "prover";
@@ -141,8 +141,8 @@ pub(super) fn command(cluster: &Cluster) -> Vec<String> {
     vec![program.to_owned(), "server".to_owned(), configuration]
 }
 
-/// There is no liveness probe: kubelet restarts a process that exits, and the unsealer kills one that hangs. A probe
-/// would only kill servers for being sealed.
+/// Returns the server container. It has no liveness probe, which would kill sealed servers. Kubelet restarts a server
+/// that exits, and the unsealer kills one that hangs.
 fn server(cluster: &Cluster, release: &Release) -> Container {
     let mut mounts = folders_of_servers(cluster);
     mounts
@@ -168,7 +168,8 @@ fn server(cluster: &Cluster, release: &Release) -> Container {
     }
 }
 
-/// The root file system is read-only, and restoring a snapshot needs a temporary file.
+/// Returns the server's environment. Restoring a snapshot needs a temporary directory, because the root file system is
+/// read-only.
 fn environment(cluster: &Cluster) -> Vec<EnvVar> {
     let own = pod::variable("TMPDIR", DATA_FOLDER);
     let declared = cluster.servers.environment.iter();
@@ -187,7 +188,7 @@ fn resources(resources: &Resources) -> ResourceRequirements {
     all
 }
 
-/// Only the unsealer mounts the files that decrypt the keys.
+/// Returns the unsealer container. Only this container mounts the files that decrypt the keys.
 fn unsealer(cluster: &Cluster, release: &Release) -> Container {
     let prepare = PREPARE.map(str::to_owned).to_vec();
     let mut mounts = own_folders();

@@ -1,4 +1,4 @@
-//! The two Services.
+//! The headless Service of the servers and the client Service of the proxies.
 
 use std::collections::BTreeMap;
 

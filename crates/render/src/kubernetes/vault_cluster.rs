@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use super::names::Names;
 use super::object::Object;
 
-/// The document, in its namespace.
+/// Returns the document as a `VaultCluster` in the application namespace.
 pub(super) fn vault_cluster(names: &Names, document: &Json) -> Object {
     let mut body = document.clone();
     if let Some(metadata) = body.get_mut("metadata").and_then(Json::as_object_mut) {

@@ -19,9 +19,9 @@ use super::resource::{Gke, Project};
 
 /// A cluster, and the copies of it on which a pipeline rehearses releases.
 pub struct Environment {
-    /// The cluster.
+    /// The environment's cluster.
     pub cluster: Cluster,
-    /// Its copies.
+    /// The rehearsal copies of the cluster.
     pub rehearsals: Vec<Cluster>,
 }
 

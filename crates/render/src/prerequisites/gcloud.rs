@@ -12,7 +12,7 @@ FILE=$(mktemp)
 trap 'rm -f "$FILE"' EXIT
 "#;
 
-/// Defines the start of the principal of every Kubernetes ServiceAccount in the project.
+/// The shell code that defines the principal prefix of the project's Kubernetes ServiceAccounts.
 const WORKLOADS: &str = r#"NUMBER=$(gcloud projects describe "$PROJECT" --format='value(projectNumber)')
 WORKLOADS="principal://iam.googleapis.com/projects/$NUMBER/locations/global/workloadIdentityPools/$PROJECT.svc.id.goog/subject"
 "#;

@@ -20,13 +20,13 @@ pub(super) struct Grant {
 pub(super) enum Member {
     /// A Kubernetes ServiceAccount, authenticated by Workload Identity.
     Workload(Workload),
-    /// The same, in the notation for impersonating a Google service account.
+    /// A Kubernetes ServiceAccount, in the format required to impersonate a Google service account.
     Impersonator(Workload),
     /// A Google service account, by its address.
     ServiceAccount(String),
     /// The service account of the new GKE cluster's nodes.
     Nodes,
-    /// Each principal in a variable.
+    /// Every principal listed in an input variable.
     Each(Input),
 }
 

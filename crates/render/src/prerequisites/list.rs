@@ -14,7 +14,7 @@ use super::resource::{Api, Gke, Project, Reach, Resource, Versioning};
 /// Everything that must exist in Google Cloud, in the order of creation.
 #[derive(Default)]
 pub struct Prerequisites {
-    /// What needs them, such as `the pipeline vault`.
+    /// The subject of the prerequisites, such as `the pipeline vault`.
     pub(super) subject: String,
     /// One sentence for each prerequisite that the user must provide.
     pub(super) by_hand: BTreeSet<String>,

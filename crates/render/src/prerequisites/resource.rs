@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 
 use vaultyard_model::cluster::{Bucket, GoogleName};
 
-/// The days between two versions of a key. Earlier versions still decrypt.
+/// The key rotation period, in days. Earlier key versions can still decrypt.
 pub(super) const ROTATION_DAYS: u32 = 90;
-/// The days for which a deleted object can be restored, which is the most that Cloud Storage allows.
+/// The soft delete retention period, in days. This is the maximum that Cloud Storage allows.
 pub(super) const SOFT_DELETE_DAYS: u32 = 90;
 /// The days after which [`Expiry::Noncurrent`] deletes a version.
 pub(super) const NONCURRENT_DAYS: u32 = 30;
 /// The number of newer versions at which [`Expiry::Superseded`] deletes a version.
 pub(super) const NEWER_VERSIONS: u32 = 3;
 
-/// A project.
+/// A Google Cloud project.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Project {
     /// The project that GKE runs in, which the user passes as a variable.

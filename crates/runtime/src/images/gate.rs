@@ -59,7 +59,7 @@ impl Inventories {
 pub struct Fixed {
     /// The server version in the image.
     pub version: vaultyard_model::Version,
-    /// `REPOSITORY@sha256:DIGEST`
+    /// The pinned image reference: `REPOSITORY@sha256:DIGEST`.
     pub image: String,
 }
 
@@ -69,7 +69,7 @@ impl std::fmt::Display for Fixed {
     }
 }
 
-/// A policy and its inputs at one point in time.
+/// An image policy, with the advisories and the time at which it is evaluated.
 pub struct Gate<'a> {
     policy: &'a ImagePolicy,
     papers: Papers,
@@ -174,5 +174,5 @@ impl<'a> Gate<'a> {
 }
 
 #[derive(Debug, thiserror::Error)]
-#[error("{0} has no image for any platform")]
+#[error("cannot check {0}: it has no image for any platform")]
 struct NoPlatform(String);

@@ -21,9 +21,9 @@ use crate::progress::Progress;
 const ENDPOINT: &str = "CLOUDSDK_API_ENDPOINT_OVERRIDES_CONTAINERANALYSIS";
 /// The page limit. A page holds up to 1000 vulnerabilities, so no image reaches it.
 const MOST_PAGES: usize = 20;
-/// The delays between polls, which double from the first to the second.
+/// The initial and maximum poll interval. The interval doubles after each poll.
 const POLL: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(10));
-/// How long a scan that the policy does not require may take to start. None starts in a project without scanning.
+/// The timeout for an optional scan to start. No scan ever starts in a project that has scanning disabled.
 const START: Duration = Duration::from_secs(30);
 
 /// Google's findings for the image of one platform.
@@ -39,7 +39,7 @@ impl Scan {
     }
 }
 
-/// When waiting ends. All platforms of an image share it.
+/// The deadline for a scan, shared by all platforms of an image.
 #[derive(Clone, Copy)]
 pub(super) struct Deadline {
     start: Instant,
@@ -47,7 +47,7 @@ pub(super) struct Deadline {
 }
 
 impl Deadline {
-    /// Returns the deadline that the policy sets for waiting from now on.
+    /// Returns the deadline at which the policy's scan timeout elapses, starting now.
     pub(super) fn of(policy: &ImagePolicy) -> Self {
         let (now, timeout) = (Instant::now(), policy.scan_timeout);
         let start = match policy.incomplete_scan {
@@ -79,7 +79,7 @@ enum ScanError {
     Service(#[from] KeyStorageError),
     #[error(transparent)]
     Response(#[from] NoOccurrences),
-    #[error("Google Container Analysis has more than {MOST_PAGES} pages about {0}")]
+    #[error("cannot read the Container Analysis findings for {0}: more than {MOST_PAGES} pages")]
     Pages(String),
 }
 
@@ -135,7 +135,7 @@ impl Query<'_> {
         }
     }
 
-    /// Reads the state before the findings, so that those of a finished scan are complete.
+    /// Reads the scan state and then the findings. This order ensures that a finished scan's findings are complete.
     async fn read(
         &self,
         service: &ContainerAnalysis,

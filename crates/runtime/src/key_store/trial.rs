@@ -17,11 +17,11 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 /// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// It is built into the target, so there is nothing to check.
+    /// The service is built into the target and needs no check.
     Own,
     /// The service works.
     Works,
-    /// It cannot be checked from here, for this reason.
+    /// The check was skipped for this reason.
     NotTried(String),
     /// The check failed with this error.
     Fails(String),
@@ -29,11 +29,11 @@ pub enum Outcome {
 
 /// The results of all checks.
 pub struct Trial {
-    /// The key store.
+    /// The result of the key store check.
     pub store: Outcome,
-    /// The key encryption.
+    /// The result of the key encryption check.
     pub encryption: Outcome,
-    /// The snapshot store.
+    /// The result of the snapshot store check.
     pub snapshots: Outcome,
 }
 

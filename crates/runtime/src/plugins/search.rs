@@ -39,7 +39,7 @@ pub(super) enum SearchError {
 /// The state of a search.
 pub(super) struct Search {
     wanted: Checksum,
-    /// Holds the last file that was checked.
+    /// The temporary file that holds the last candidate.
     room: File,
     found: bool,
     /// Descriptions of the largest non-matching files.
@@ -51,7 +51,7 @@ impl Search {
         Self { wanted, room, found: false, others: Vec::new() }
     }
 
-    /// Checks one file.
+    /// Compares one file's checksum with the expected one.
     pub(super) fn look(&mut self, name: &str, contents: &mut dyn Read) -> io::Result<()> {
         self.room.set_len(0)?;
         self.room.rewind()?;

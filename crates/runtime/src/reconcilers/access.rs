@@ -30,7 +30,7 @@ const SOON: Duration = Duration::from_millis(5);
 const ELSEWHERE: Duration = Duration::from_millis(200);
 /// The interval between checks for a live root token.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
-/// A server that joined becomes a voter this soon, instead of after ten seconds.
+/// The Raft autopilot stabilisation time before a new server becomes a voter. The default is ten seconds.
 const STABILIZATION_TIME: &str = "1s";
 
 /// Returns the access settings of a local cluster. `built_in` is whether it uses the built-in document.
@@ -47,11 +47,11 @@ pub fn settings(cluster: &Cluster, built_in: bool, client_authorities: &str) -> 
 
 /// The clients for one server that access setup needs.
 pub struct ServerClients {
-    /// With Vaultyard's certificate.
+    /// A client with Vaultyard's certificate.
     pub vaultyard: Arc<Client>,
-    /// With the administrator's certificate.
+    /// A client with the administrator's certificate.
     pub administrator: Arc<Client>,
-    /// Over its unix socket.
+    /// A client for the server's unix socket.
     pub socket: Client,
 }
 

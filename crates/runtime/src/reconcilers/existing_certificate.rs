@@ -24,13 +24,13 @@ pub trait Existing: Send + Sync {
     /// Returns the current certificate chain as PEM.
     ///
     /// # Errors
-    /// Returns why it cannot be read.
+    /// Fails if the certificate cannot be read.
     async fn chain(&self) -> Result<Option<String>, String>;
 
     /// Installs the certificate and checks that it is served.
     ///
     /// # Errors
-    /// Returns where it is not served, and what is served instead.
+    /// Fails if the certificate is not served, with the address and what it serves instead.
     async fn shown(&self, chain: &str, certificate: &Certificate) -> Result<(), String>;
 }
 
@@ -38,7 +38,7 @@ pub trait Existing: Send + Sync {
 pub struct ExistingCertificate {
     /// The host name that clients connect to.
     pub host: DnsName,
-    /// The certificate.
+    /// The source of the certificate.
     pub of: Arc<dyn Existing>,
     /// The last served certificate, for `status`.
     pub served: Option<String>,

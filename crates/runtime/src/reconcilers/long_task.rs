@@ -1,11 +1,11 @@
-//! Work that outlasts a round. A shutdown waits for the current round, but not for this.
+//! Background tasks that outlast a reconcile. Shutdown waits for the current reconcile, but not for these.
 
 use std::time::Duration;
 
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// The longest time that a round waits for the task.
+/// The maximum time that a reconcile waits for the task.
 const ROUND: Duration = Duration::from_millis(250);
 
 /// A reconciler's background task. Dropping it cancels the work.

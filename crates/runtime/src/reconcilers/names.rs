@@ -34,7 +34,7 @@ const AT_ONCE: usize = 16;
 /// The desired content of the zone.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Desired {
-    /// The records.
+    /// The desired records.
     pub records: Vec<Wanted>,
     /// Why the list is incomplete. Nothing is deleted while this is set.
     pub lacks: Option<String>,
@@ -44,7 +44,7 @@ pub struct Desired {
 
 /// The reconciler for DNS records.
 pub struct Names {
-    /// The zone.
+    /// The client for the DNS zone.
     pub zone: Arc<dyn DnsZone>,
     /// Its authoritative servers.
     pub servers: NameServers,
@@ -66,16 +66,16 @@ pub struct Names {
     pub after: After,
     /// Publishes the state of each record.
     pub records_tx: watch::Sender<Vec<Record>>,
-    /// The results of the previous round.
+    /// The results of the previous reconcile.
     pub before: Before,
 }
 
-/// The results of the previous round, which avoid repeating unchanged queries.
+/// The results of the previous reconcile, cached to avoid repeating queries.
 #[derive(Default)]
 pub struct Before {
     /// The records that were correct when last queried.
     right: BTreeMap<(RecordName, RecordKind), Record>,
-    /// The state when there was last nothing to do.
+    /// The state at the last reconcile that required no change.
     calm: Option<Calm>,
 }
 
@@ -116,8 +116,8 @@ impl Reconciler for Names {
 }
 
 impl Names {
-    /// Returns whether the desired records, the zone and the answers for the host name are unchanged since there was
-    /// last nothing to do.
+    /// Returns whether the desired records, the zone and the host name's DNS answers are unchanged since the last
+    /// reconcile that required no change.
     async fn is_calm(&mut self, found: &Arc<[RecordSet]>) -> bool {
         let lacks = self.after.lacks().is_some();
         let Some(calm) = &self.before.calm else { return false };

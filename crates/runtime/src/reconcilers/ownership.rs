@@ -14,7 +14,7 @@ use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use super::{Ports, never};
 use crate::ownership::Stores;
 
-/// The time between two checks while all is well, and while it is not.
+/// The check intervals while healthy and while failing.
 const EVERY: SignedDuration = SignedDuration::from_mins(10);
 const AGAIN: SignedDuration = SignedDuration::from_secs(10);
 /// The interval between polls for a due check.
@@ -26,7 +26,7 @@ pub(super) struct OwnershipReconciler {
     /// The server that must be the leader for this instance to act; `None` if there is only one instance.
     server: Option<ServerName>,
     observed: watch::Receiver<Option<Observed>>,
-    /// When the stores were last checked, and what was wrong.
+    /// The time of the last check, and the problem that it found.
     checked: Option<(Timestamp, Option<Waiting>)>,
 }
 

@@ -26,7 +26,7 @@ const QUICK_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The interval between checks for added or removed mounts.
 const POLL_INTERVAL: Duration = Duration::from_secs(60);
 const AGAIN: Duration = Duration::from_secs(1);
-/// The number of consecutive failures that an election cannot explain.
+/// The number of consecutive failures that is too high to be caused by a leader election.
 const TRIES: u32 = 30;
 const LOGIN: Duration = Duration::from_secs(5);
 

@@ -67,7 +67,7 @@ impl Ports {
 
 /// The ports of one server.
 pub struct ServerPorts<'a> {
-    /// The server.
+    /// The server name.
     pub name: &'a ServerName,
     /// Its client, with Vaultyard's certificate.
     pub client: &'a Arc<Client>,
@@ -83,8 +83,8 @@ pub struct ServerPorts<'a> {
     pub process: watch::Receiver<ProcessSeen>,
     /// Its unsealer's records.
     pub volume: Arc<dyn Volume>,
-    /// The log of each server's last unseal.
+    /// The record of when each server was last unsealed.
     pub log: &'a UnsealLog,
-    /// Its configuration.
+    /// The server's reloadable configuration.
     pub configuration: Arc<dyn reload::Configuration>,
 }

@@ -31,7 +31,7 @@ const HELD: Duration = Duration::from_secs(60);
 /// How long a new certificate may go unserved before the previous one is restored. Google's load balancer takes up
 /// to 10 minutes to read the Secret, and 15 more to update its front ends.
 const UNSEEN: SignedDuration = SignedDuration::from_mins(45);
-/// The delay before the next order in that case.
+/// The delay before the next order after the previous certificate was restored.
 const NEXT_TRY: SignedDuration = SignedDuration::from_hours(6);
 
 /// How long renewal information is cached: the minimum and maximum (RFC 9773, section 4.3), and the time if the ACME
@@ -46,19 +46,19 @@ pub trait PublicStore: Memory {
     /// Returns the stored certificate.
     ///
     /// # Errors
-    /// Returns why it cannot be read.
+    /// Fails if the certificate cannot be read.
     async fn certificate(&self) -> Result<Option<Issued>, String>;
 
     /// Stores a new certificate.
     ///
     /// # Errors
-    /// Returns why it cannot be stored. The previous one then remains.
+    /// Fails if the certificate cannot be stored. The previous one then remains.
     async fn keep_certificate(&self, issued: &Issued) -> Result<(), String>;
 
     /// Installs the certificate and checks that it is served.
     ///
     /// # Errors
-    /// Returns where it is not served, and what is served instead.
+    /// Fails if the certificate is not served, with the address and what it serves instead.
     async fn shown(&self, issued: &Issued, certificate: &Certificate) -> Result<(), String>;
 }
 
@@ -66,7 +66,7 @@ pub trait PublicStore: Memory {
 /// is for clients to decide.
 ///
 /// # Errors
-/// Returns what is served instead.
+/// Fails if the handshake fails or presents a different certificate.
 pub async fn is_shown(
     address: SocketAddr,
     host: &DnsName,
@@ -85,7 +85,7 @@ pub async fn is_shown(
 
 /// The reconciler for the ACME certificate.
 pub struct PublicCertificate {
-    /// The names that it must be valid for.
+    /// The DNS names that the certificate must cover.
     pub names: Vec<DnsName>,
     /// The URL of the ACME directory.
     pub directory: String,
@@ -99,11 +99,11 @@ pub struct PublicCertificate {
     pub store: Arc<dyn PublicStore>,
     /// The precondition for contacting the ACME server.
     pub after: After,
-    /// State from earlier rounds.
+    /// The state from earlier reconciles.
     pub found: CertificateMemory,
 }
 
-/// State that [`PublicCertificate`] carries between rounds.
+/// The state that [`PublicCertificate`] retains between reconciles.
 #[derive(Default)]
 pub struct CertificateMemory {
     /// The last served certificate, for `status`.
@@ -300,7 +300,7 @@ impl PublicCertificate {
     }
 }
 
-/// Maps a serial number to a value between 0 and 1, so that a certificate's renewal time is stable across rounds.
+/// Maps a serial number to a value between 0 and 1, so that a certificate's renewal time is stable.
 fn moment(serial: &str) -> f64 {
     let last = serial.get(serial.len().saturating_sub(4)..).unwrap_or_default();
     u16::from_str_radix(last, 16).map_or(0.5, |number| f64::from(number) / f64::from(u16::MAX))

@@ -22,7 +22,7 @@ use crate::failure::{Failure, Kind};
 use crate::names::{self, Provider};
 use crate::system::SystemClock;
 
-/// What a target provides for the DNS records and the public certificate.
+/// The target's ports for the DNS records and the public certificate.
 pub struct EndpointPorts<'a> {
     /// The certificate that the user provides, if the document names one.
     pub existing: Option<Arc<dyn Existing>>,

@@ -24,13 +24,13 @@ pub trait Configuration: Send + Sync {
     /// the reload is recorded.
     ///
     /// # Errors
-    /// [`HostError`]; the call can be repeated.
+    /// Fails if the configuration cannot be written. It is safe to retry.
     async fn write(&self) -> Result<Option<String>, HostError>;
 
     /// Records that the server was signalled to load this configuration.
     ///
     /// # Errors
-    /// [`HostError`]; the server is then signalled again.
+    /// Fails if the reload cannot be recorded. The server is then signalled again.
     async fn record_reload(&self, configuration: String) -> Result<(), HostError>;
 }
 

@@ -26,7 +26,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const RECHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// The longest delay before a failed test is retried.
 const TRY_AGAIN: Duration = Duration::from_secs(3600);
-/// Both are capped at the test interval divided by this.
+/// The divisor of the test interval that caps the recheck interval and the retry delay.
 const PART: u32 = 10;
 
 /// The target that runs a cluster's restore tests.
@@ -75,7 +75,7 @@ impl RestoreTestReconciler {
         Self { wanted, taking, restoring, ours: None, under_way: None, failed: None, found: None }
     }
 
-    /// Advances the test, and returns why no snapshot is verified, if none is.
+    /// Advances the restore test. Returns the reason if no snapshot has been verified.
     async fn advance(
         &mut self,
         interval: Duration,

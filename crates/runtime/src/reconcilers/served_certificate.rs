@@ -13,14 +13,14 @@ use vaultyard_model::status::CertificateStatus;
 
 /// The delay before signalling a server again. It normally loads its certificate within milliseconds.
 const RESIGNAL_INTERVAL: Duration = Duration::from_secs(2);
-/// How long a handshake may take.
+/// The TLS handshake timeout.
 const DEADLINE: Duration = Duration::from_secs(2);
 
 /// The result of a handshake.
 pub enum Shown {
-    /// The certificate that should be served.
+    /// The server presented the expected certificate.
     Fresh(Certificate),
-    /// Another certificate, or one that fails verification because it expired or the clock jumped.
+    /// The server presented another certificate, or one that is invalid because it expired or the clock jumped.
     Stale(Option<Certificate>, String),
     /// There was no response.
     Nobody(String),
@@ -51,7 +51,7 @@ pub async fn look(
     }
 }
 
-/// Makes a server load its new certificate.
+/// The state of a server's certificate reload.
 #[derive(Default)]
 pub struct Loading {
     /// When the server was last signalled, while the reload is pending.

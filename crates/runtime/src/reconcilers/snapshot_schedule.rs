@@ -68,7 +68,7 @@ impl Reconciler for ScheduleReconciler {
     }
 }
 
-/// Converts a snapshot result into a round. A failure is retried after `again`.
+/// Converts a snapshot result into a reconcile result. A failure is retried after `again`.
 pub fn round_of(
     advanced: Result<Option<&'static str>, Failure>,
     again: Duration,

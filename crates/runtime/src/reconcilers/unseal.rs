@@ -18,15 +18,15 @@ use crate::faults;
 use crate::ownership::{Role, Stores};
 use crate::system::SystemRandom;
 
-/// The time until the owner of a foreign store is read again.
+/// The interval between ownership checks of a store that another cluster owns.
 const AGAIN: Duration = Duration::from_secs(2);
 
 /// The reconciler that initialises and unseals one server.
 pub(super) struct UnsealReconciler {
     unsealer: Unsealer,
     stores: Arc<Stores>,
-    /// Whether the owner must be checked first. Raft keeps the data of two clusters apart, but in a
-    /// bucket the right keys would make this server a member of the other cluster.
+    /// Whether ownership must be checked before unsealing. With bucket storage, unlike Raft, matching keys would make
+    /// this server a member of the other cluster.
     unchecked: bool,
 }
 
@@ -63,7 +63,7 @@ pub(super) fn build(
 }
 
 impl UnsealReconciler {
-    /// Replaces a reason that only follows from a foreign store.
+    /// Returns the status for `reason`, or the ownership conflict that caused it.
     async fn explain(&self, reason: Reason) -> Waiting {
         use Stuck::{DataLost, KeysMissing, KeysUnreadable, NotOurs, PeerInitialised};
         let stuck = matches!(reason, Reason::Stuck(_));

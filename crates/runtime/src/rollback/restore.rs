@@ -21,7 +21,7 @@ pub struct Restore {
     pub from: Version,
     /// The version to return to.
     pub to: Version,
-    /// The snapshot, as the record of the upgrade names it.
+    /// The snapshot name, as stored in the upgrade record.
     pub snapshot: String,
     /// When the snapshot was taken.
     pub taken: Timestamp,
@@ -39,7 +39,7 @@ pub enum Decision {
         /// The snapshot from before the upgrade, if one was taken.
         snapshot: Option<String>,
     },
-    /// The last version change was a rollback already.
+    /// The last version change was already a rollback.
     Done,
 }
 
@@ -69,7 +69,7 @@ pub fn decide(change: Option<&VersionChange>, declared: &Cluster) -> Result<Deci
     }
 }
 
-/// On Kubernetes, the record of a snapshot also names the server that took it.
+/// Returns the snapshot name without the server name that Kubernetes records add.
 fn listed_name(recorded: &str) -> &str {
     recorded.rsplit('/').next().unwrap_or(recorded)
 }
@@ -99,8 +99,8 @@ impl Restore {
         VersionChange { from, towards, snapshot, taken: now, led: true }
     }
 
-    /// Returns the document to declare, and the edit that gives it to the user's `file`: that file
-    /// if it has the old version already, else the `former` document, else only the old version.
+    /// Returns the document to declare and the matching edit of the user's `file`. Uses that file if it already has the
+    /// old version, then the `former` document, and otherwise changes only the version.
     pub fn document(
         &self,
         file: Option<PathBuf>,

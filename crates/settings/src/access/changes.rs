@@ -10,7 +10,7 @@ use super::policies::{DEFAULT, Policies, stock_default};
 use super::principals::{self, Principal};
 use crate::Settings;
 
-/// What one principal gains and loses on the paths of one pattern. Rules of higher priority may exempt some paths.
+/// The capabilities that one principal gains and loses on one pattern. Higher-priority rules may exempt some paths.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccessChange {
@@ -47,7 +47,7 @@ impl fmt::Display for AccessChange {
     }
 }
 
-/// Returns what each principal gains and loses, sorted by principal.
+/// Returns the access changes, sorted by principal.
 pub fn changes(before: &Settings, after: &Settings) -> Vec<AccessChange> {
     let policies = [before, after].map(Policies::new);
     let (old, new) =
@@ -73,7 +73,7 @@ pub fn changes(before: &Settings, after: &Settings) -> Vec<AccessChange> {
     changes
 }
 
-/// Compares the two versions of a principal. The results have no name.
+/// Compares two versions of a principal. The principal's name is left empty in the results.
 fn compare(
     sides: [Option<&Principal<'_>>; 2],
     policies: &[Policies<'_>; 2],

@@ -15,10 +15,10 @@ use crate::{AccessTest, Address, Diagnostic, Settings};
 
 const CONCURRENT_TOKENS: usize = 8;
 const PATHS_PER_REQUEST: usize = 500;
-/// The lifetime of a token that an interrupted run does not revoke.
+/// The TTL of a test token, so that it expires if the run is interrupted.
 const TOKEN_TTL: &str = "5m";
-/// An `only` test is always confirmed for the principals with a rule that could contradict it. All `only` tests share
-/// this many checks of other principals, so that the work does not grow with the product of tests and principals.
+/// The number of additional principal checks shared by all `only` tests, which bounds the total work. Principals with a
+/// rule that could contradict a test are always checked.
 const EXTRA_CHECKS: usize = 2_000;
 
 /// The namespace and the policies of a token.
@@ -40,7 +40,7 @@ struct Probe<'a> {
 /// [`test`](super::test).
 ///
 /// # Errors
-/// A token cannot be created, used or revoked.
+/// Fails if a token cannot be created, used or revoked.
 pub async fn confirm(api: &dyn Api, settings: &Settings) -> Result<Vec<Diagnostic>, CallError> {
     let sets = probes(settings);
     let asked: Vec<_> = sets.iter().map(|(set, probes)| ask(api, set, probes)).collect();

@@ -1,4 +1,4 @@
-//! Answers questions about a capability on all paths of a pattern.
+//! Evaluates a capability over all paths that match a pattern.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +11,7 @@ use super::policies::{Policies, PolicyId};
 use super::principals::Principal;
 use crate::{AccessTest, Address, Diagnostic, Expectation};
 
-/// An ACL with more rules is cached. Smaller ones are cheap to rebuild, and thousands of them would fill the memory.
+/// The rule count above which an ACL is cached. Smaller ACLs are cheap to rebuild and too numerous to cache.
 const LARGE_ACL: usize = 64;
 
 /// A capability on the paths of a pattern.
@@ -35,7 +35,7 @@ impl Question {
         Ok(Self { capability, scope: scope.within(namespace) })
     }
 
-    /// Returns the paths that decide whether an ACL always allows the request, or else whether it never does.
+    /// Returns the sample paths for checking that an ACL always (`is_allowed`) or never allows the request.
     pub(super) fn samples(&self, acl: &Acl<'_>, is_allowed: bool) -> Result<Vec<String>, String> {
         let mut paths =
             acl.samples(self.capability, &self.scope).map_err(|error| error.to_string())?;
@@ -47,7 +47,7 @@ impl Question {
     }
 }
 
-/// A test in a uniform shape: each of some principals is allowed on every path, or on none.
+/// A normalised access test: each listed principal is allowed on every path, or on none.
 pub(super) struct Claim<'a> {
     pub(super) question: Question,
     pub(super) is_allowed: bool,
@@ -135,10 +135,10 @@ impl<'a> Evaluator<'a> {
         Ok(holders.chain(&self.opaque).copied().collect())
     }
 
-    /// Finds a path on which a principal is allowed, or else one on which it is denied.
+    /// Finds a path on which a principal is allowed or, if `is_allowed` is false, denied.
     ///
     /// # Errors
-    /// No path is certain, but there may be one. The error is the reason.
+    /// Returns the reason if the existence of such a path cannot be determined.
     pub(super) fn witness(
         &self,
         name: &'a str,
@@ -166,7 +166,7 @@ impl<'a> Evaluator<'a> {
         doubt.map_or(Ok(None), |reason| Err(reason.to_string()))
     }
 
-    /// Names the rule behind a verdict.
+    /// Describes the rule that produced a verdict.
     pub(super) fn explain(&self, name: &str, verdict: Verdict<'_>) -> String {
         let (Verdict::Allowed(rule) | Verdict::Denied(Some(rule))) = verdict else {
             return "none of its policies has a rule for this path".to_owned();
@@ -176,10 +176,10 @@ impl<'a> Evaluator<'a> {
         format!("the deciding rule is {pattern} [{}] in the policy {policy}", rule.capabilities)
     }
 
-    /// Pools the policies of a principal.
+    /// Builds a principal's ACL from its policies.
     ///
     /// # Errors
-    /// One of them is undeclared or invalid.
+    /// Fails if a policy is undeclared or invalid.
     pub(super) fn acl(&self, name: &'a str) -> Result<Rc<Acl<'a>>, String> {
         if let Some(acl) = self.large_acls.borrow().get(name) {
             return Ok(Rc::clone(acl));

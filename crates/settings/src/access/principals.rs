@@ -18,7 +18,7 @@ pub(super) struct Principal<'a> {
     pub(super) namespace: &'a str,
     /// Its policies, including inherited ones and `default`.
     pub(super) policies: BTreeSet<String>,
-    /// Whether a client can take a subset of the policies, as with a token role, and so leave out a deny.
+    /// Whether a client can request a subset of the policies, as with a token role, and so omit a deny rule.
     pub(super) allows_subsets: bool,
 }
 

@@ -52,7 +52,7 @@ impl Converter {
             let issuer = fields.remove("issuer_name");
             let issuer = issuer.as_ref().and_then(|it| it.as_str()).unwrap_or("root");
             let message =
-                format!("{mount} gets a new root unless it has an issuer named {issuer:?}");
+                format!("{mount} gets a new root CA unless it has an issuer named {issuer:?}");
             let hint = format!(
                 "name an existing root: bao patch {mount}/issuer/default issuer_name={issuer}"
             );
@@ -67,7 +67,7 @@ impl Converter {
                 _ => format!("{mount}/config/rotate-root"),
             };
             let message = format!("{path} is written again, although its credentials were rotated");
-            let hint = "on an existing cluster, first set credentials that you know";
+            let hint = "on an existing cluster, first reset the credentials to known values";
             self.report.warn(Diagnostic::new(origin, message).hint(hint));
             self.add(Kind::Once, &action, Fields::new(), origin);
         }

@@ -1,4 +1,4 @@
-//! The section `access`.
+//! Parses the `access` section.
 
 use super::MAX_ITEMS;
 use super::items::valid_path;

@@ -24,7 +24,7 @@ const SECTIONS: [&str; 13] = [
     "uncheckedPolicies",
     "remove",
 ];
-/// The size that a block is charged, so that loops with empty bodies also reach the limit.
+/// The size counted for each block, so that loops with empty bodies also reach the limit.
 const BLOCK_SIZE: usize = 256;
 
 /// One expanded section.

@@ -181,7 +181,7 @@ impl<'a, 'f> Expander<'a, 'f> {
     fn file(&mut self, name: &str, origin: &Origin, scope: &Scope<'_>) -> Option<Node> {
         let included = match &mut self.files {
             Some(files) => files.include(name, origin),
-            None => Err("a Kubernetes object must contain the text itself".to_owned()),
+            None => Err("a Kubernetes object cannot include files; inline the text".to_owned()),
         };
         let refuse = |reason| self.report.error(origin, format!("cannot include {name}: {reason}"));
         let (start, text) = included.map_err(refuse).ok()?;

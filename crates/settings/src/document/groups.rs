@@ -1,4 +1,4 @@
-//! The section `groups`.
+//! Parses the `groups` section.
 
 use std::collections::BTreeSet;
 

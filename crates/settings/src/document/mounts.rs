@@ -1,4 +1,4 @@
-//! The sections `auth`, `engines` and `paths`.
+//! Parses the `auth`, `engines` and `paths` sections.
 
 use serde_json::Value as Json;
 
@@ -92,7 +92,7 @@ pub(super) fn paths(
     }
 }
 
-/// Requires a type for each mount, and spells the KV versions as the server reports them.
+/// Requires a type for each mount, and normalises KV versions to the server's form.
 pub(super) fn finish(items: &mut Items, report: &mut Report) {
     for item in items.0.values_mut() {
         let Some(mount) = item.mount_path() else { continue };

@@ -32,7 +32,7 @@ pub(crate) struct Entry {
 #[derive(Debug, Clone)]
 pub(crate) enum Value {
     Text(String),
-    /// A null, boolean or number, and its spelling: inside a string, `1.10` must not become `1.1`.
+    /// A null, boolean or number with its source text, so that `1.10` is not interpolated as `1.1`.
     Literal(Json, String),
     List(Vec<Node>),
     Map(Map),
@@ -83,7 +83,7 @@ impl Node {
         matches!(self.value, Value::Literal(Json::Null, _))
     }
 
-    /// Returns the spelling of a string, boolean or number.
+    /// Returns the source text of a string, boolean or number.
     pub(crate) fn as_text(&self) -> Option<&str> {
         match &self.value {
             Value::Text(text) | Value::Literal(_, text) if !self.is_null() => Some(text),

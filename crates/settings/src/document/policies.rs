@@ -1,4 +1,4 @@
-//! The section `policies`: HCL text, or a map of rules from which HCL is generated.
+//! Parses the `policies` section: HCL text, or a map of rules from which HCL is generated.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::report::Report;
 use crate::lint::Inventory;
 use crate::{Diagnostic, Kind, Origin};
 
-/// A word that stands for the rules of a KV path.
+/// A shorthand that expands to the rules for a KV path.
 struct Word {
     name: &'static str,
     version_1: &'static str,
@@ -102,7 +102,7 @@ impl<'a> Rules<'a> {
                         .filter_map(|node| capability(node.text(report)?, &node.origin, report));
                     self.add(pattern.to_owned(), names.collect(), origin);
                 }
-                _ => _ = node.mismatch::<()>("at least one capability, or a word for KV", report),
+                _ => _ = node.mismatch::<()>("at least one capability, or a KV shorthand", report),
             }
         }
     }
@@ -115,18 +115,18 @@ impl<'a> Rules<'a> {
     fn add_word(&mut self, pattern: &str, word: &str, origin: &'a Origin, report: &mut Report) {
         let mount = self.mounts.mount_of(self.namespace, pattern);
         let Some((mount, version)) = mount.and_then(|it| Some((it, it.kv_version()?))) else {
-            let message = format!("{pattern} is not in a declared KV mount, so it needs a list");
+            let message = format!("{pattern} is not in a declared KV mount, so it cannot use a shorthand");
             return report.hinted(origin, message, "list the capabilities, such as [read]");
         };
         let Some(word) = WORDS.iter().find(|it| it.name == word) else {
-            return report.not_one_of(origin, "word for KV", word, &WORDS.map(|it| it.name));
+            return report.not_one_of(origin, "KV shorthand", word, &WORDS.map(|it| it.name));
         };
         if version == 1 {
             return self.add(pattern.to_owned(), capabilities(word.version_1), origin);
         }
         let (mount, secret) = (mount.path, mount.rest.unwrap_or_default());
         if secret.starts_with("data/") || secret.starts_with("metadata/") {
-            let message = format!("{pattern} has a word, so data/ and metadata/ are added to it");
+            let message = format!("the KV shorthand for {pattern} already adds data/ and metadata/");
             report.warn(Diagnostic::new(origin, message).hint("write the path as `bao kv` does"));
         }
         for (endpoints, names) in word.version_2 {

@@ -1,4 +1,4 @@
-//! The section `remove`, and the names that it uses for addresses.
+//! Parses the `remove` section, and converts between its names and addresses.
 
 use std::collections::BTreeMap;
 
@@ -66,7 +66,7 @@ pub(super) fn check(removals: &BTreeMap<Address, Origin>, items: &Items, report:
             };
             report.hinted(origin, format!("{name} is both declared and removed"), hint);
         } else if lint::is_reserved(address) {
-            report.error(origin, format!("cannot remove {name}: Vaultyard or the server needs it"));
+            report.error(origin, format!("cannot remove {name}: it is required by Vaultyard or the server"));
         }
     }
 }

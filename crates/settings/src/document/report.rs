@@ -15,7 +15,7 @@ const MAX_SUGGESTIONS: usize = 100;
 pub(crate) struct Report {
     errors: BTreeSet<Diagnostic>,
     warnings: BTreeSet<Diagnostic>,
-    /// The unknown names that were reported. `each` repeats them.
+    /// The unknown names already reported, to avoid duplicates from `each` loops.
     unknown: BTreeSet<(Origin, String)>,
     aborted: bool,
 }

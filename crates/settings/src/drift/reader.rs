@@ -1,4 +1,4 @@
-//! The read-only login with which drift is found.
+//! The read-only token used for drift detection.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,7 @@ const READER_TTL: Duration = Duration::from_secs(24 * 3_600);
 /// Creates a token that can only read the managed items, and returns it with its TTL. It outlives the login of `admin`.
 ///
 /// # Errors
-/// The server refuses.
+/// Fails if the server rejects a request.
 pub async fn reader_token(admin: &dyn Api) -> Result<(Secret, Duration), SettingsError> {
     let address = Address::new("", "auth/token/create-orphan");
     let body = json!({"policies": [READER], "no_default_policy": true, "ttl": READER_TTL.as_secs().to_string(), "display_name": READER});
@@ -53,7 +53,7 @@ pub(crate) async fn is_current(
     Ok(stored.is_some_and(|it| it["policy"] == policy(store, mounts)))
 }
 
-/// Lets the reader read the items that have receipts.
+/// Updates the reader's policy to cover the items that have receipts.
 pub(crate) async fn update(
     api: &dyn Api,
     store: &Store,

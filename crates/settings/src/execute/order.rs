@@ -7,7 +7,7 @@ use crate::observe::referents;
 use crate::plan::{Step, StepKind};
 use crate::{Address, Fields, Item, Kind};
 
-/// The largest batch. It bounds the work that a crash repeats, and the requests that wait for a lost cluster.
+/// The maximum batch size. It bounds the work repeated after a crash, and the requests pending during an outage.
 const BATCH: usize = 1_000;
 
 /// Returns the batches in order: writes by stage, then deletions in reverse, and new quotas at the very end.
@@ -55,7 +55,7 @@ fn depths(steps: &[Step]) -> Vec<isize> {
     depths
 }
 
-/// Returns what an item needs from its own stage.
+/// Returns an item's dependencies within its own stage.
 fn dependencies(item: &Item) -> Vec<Address> {
     let Address { namespace, path } = &item.address;
     match item.kind {

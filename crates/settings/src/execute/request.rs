@@ -68,7 +68,7 @@ fn zero(recorded: Option<&Fields>, name: &str) -> Value {
     }
 }
 
-/// Returns whether the server contacts another system to execute a step with these fields.
+/// Returns whether executing a step with these fields makes the server contact an external system.
 pub(super) fn contacts_other_system(step: &Step, fields: &Fields) -> bool {
     let has = |name: &str| fields.get(name).is_some_and(|it| !is_empty(it));
     match (step.operation, step.item.kind) {
@@ -85,7 +85,7 @@ pub(super) fn contacts_other_system(step: &Step, fields: &Fields) -> bool {
     }
 }
 
-/// Returns whether `live` is how the server shows a tuning field that was reset with `sent`.
+/// Returns whether `live` is the value that the server reports for a tuning field reset with `sent`.
 pub(super) fn is_reset_of(sent: &Value, live: &Value) -> bool {
     let is_reset = *sent == json!("system") || *sent == json!("hidden");
     is_reset && (is_empty(live) || *live == json!(0))

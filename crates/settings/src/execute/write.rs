@@ -16,7 +16,7 @@ use crate::{Address, Fields, Item, Kind, Plan, Secrets};
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const NAMESPACE_POLLS: usize = 300;
 
-/// Why a step was not completed.
+/// An error executing a step.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Failure {
     /// The cluster has not recovered in time, so the apply stops.
@@ -96,7 +96,7 @@ impl Writer<'_> {
             (_, Class::Generated) if is_new => api.write_once(address, &json!(fields)).await?,
             (_, Class::Generated) => {
                 return Err(Failure::NotSent(
-                    "cannot be changed back without generating a new key".into(),
+                    "cannot be reverted without generating a new key".into(),
                 ));
             }
             (_, Class::TransitKey) => {
@@ -160,7 +160,7 @@ impl Writer<'_> {
                 if errors.iter().any(|it| it.contains("failed to revoke")) =>
             {
                 errors.push(format!(
-                    "to give up its leases, run `bao lease revoke -force -prefix {}/`",
+                    "to discard its leases, run `bao lease revoke -force -prefix {}/`",
                     item.name()
                 ));
                 Err(CallError::Refused { status, errors }.into())

@@ -1,4 +1,4 @@
-//! The place and spelling of each kind of item in a document.
+//! Converts each kind of item to its document form.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Writes YAML as a person would: few quotes, short lists on one line, and long text as a block.
+//! Writes readable YAML: minimal quoting, short lists inline, and long text as block scalars.
 
 use serde_json::Value;
 
@@ -30,7 +30,7 @@ pub(super) fn block(value: &Value, indent: usize) -> String {
     }
 }
 
-/// Formats what follows a key or a dash.
+/// Formats the value after a key or list dash.
 fn nested(value: &Value, indent: usize) -> String {
     if let Some(text) = value.as_str().filter(|text| fits_block(text)) {
         let margin = " ".repeat(indent + 2);

@@ -1,4 +1,4 @@
-//! Turns what the server returns into fields that can be declared.
+//! Converts server responses into declarable fields.
 
 use serde_json::{Value, json};
 
@@ -10,7 +10,7 @@ use crate::receipt::{Receipt, Store, is_sensitive};
 use crate::schema::Schemas;
 use crate::{Address, Fields, Item, Kind};
 
-/// Returns a managed item as it was declared, which keeps its references to secrets, with the changes made since.
+/// Returns a managed item's declaration, including its secret references, with later changes applied.
 pub(super) fn as_declared(receipt: &Receipt, live: &Live, store: &Store) -> Option<Item> {
     let Receipt { item, observed, .. } = receipt;
     let Some(current) = live.items.get(&item.address) else {
@@ -45,7 +45,7 @@ pub(super) fn declarable(
         && !address.path.contains("/entity_")
         && current.get("aliases").is_some_and(|it| !is_empty(it))
     {
-        warnings.push(format!("the aliases of {address} are not exported; they stay as they are"));
+        warnings.push(format!("the aliases of {address} are not exported; they are left unchanged"));
     }
     let mut fields = Fields::new();
     for (name, value) in current {

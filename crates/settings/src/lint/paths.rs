@@ -1,4 +1,4 @@
-//! Refuses reserved paths, and paths that are declared in the wrong section.
+//! Rejects reserved paths, and paths that are declared in the wrong section.
 
 use std::collections::BTreeMap;
 
@@ -85,14 +85,14 @@ pub(super) fn check(item: &Item, inventory: &Inventory<'_>, report: &mut Report)
     false
 }
 
-/// Returns why the item cannot be declared, and what to do instead.
+/// Returns the reason an item cannot be declared, and a hint.
 pub(crate) fn refusal(item: &Item, inventory: &Inventory<'_>) -> Option<(String, String)> {
     let refuse = |reason: &str, hint: &str| Some((reason.to_owned(), hint.to_owned()));
     let Address { namespace, path } = &item.address;
     let is_plain = item.kind.prefix().is_empty();
     let section = SECTIONS.iter().find(|(pattern, _)| covers(pattern, path));
     if let Some((_, section)) = section.filter(|_| is_plain && path != TOKEN_TUNING) {
-        return refuse("it is not a plain path", &format!("use the section `{section}`"));
+        return refuse("another section manages this path", &format!("use the section `{section}`"));
     }
     if is_reserved(&item.address) {
         return refuse("it is reserved for Vaultyard or the server", "choose another name");

@@ -106,7 +106,7 @@ fn signer(item: &Item) -> Option<(&str, &str)> {
 }
 
 fn has_signing_cycle(item: &Item, inventory: &Inventory<'_>) -> bool {
-    /// No real chain of certificates is longer.
+    /// The maximum length of a chain of signers.
     const MAX_CHAIN: usize = 32;
     let parent = |item: &&Item| {
         let (mount, name) = signer(item)?;

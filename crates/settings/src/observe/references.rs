@@ -33,7 +33,7 @@ impl Live {
         }
     }
 
-    /// Adds an item, and remembers its ID if it is a group or an entity.
+    /// Adds an item, and records its ID if it is a group or an entity.
     pub(crate) fn insert(&mut self, address: &Address, fields: Fields) {
         let parts = address.path.strip_prefix("identity/").and_then(|it| it.split_once("/name/"));
         if let (Some((kind, name)), Some(Value::String(id))) = (parts, fields.get("id")) {
@@ -50,7 +50,7 @@ impl Live {
     /// Replaces the references in one of an item's values.
     ///
     /// # Errors
-    /// Names the first thing that does not exist.
+    /// Fails on the first reference that cannot be resolved.
     pub(crate) fn resolve(
         &self,
         item: &Item,

@@ -25,7 +25,7 @@ pub(super) struct State<'a> {
 #[derive(Default)]
 pub(super) struct Decisions {
     pub(super) steps: Vec<Step>,
-    /// The undeclared items that stay, because they hold data.
+    /// The undeclared items that are retained because they hold data.
     pub(super) kept: Vec<Address>,
     pub(super) warnings: Vec<String>,
 }
@@ -97,7 +97,7 @@ impl State<'_> {
         Some(step)
     }
 
-    /// Returns the fields that would be sent with another value than last time, or no longer.
+    /// Returns the fields that were changed or removed since the last write.
     fn changed(&self, item: &Item, receipt: &Receipt) -> BTreeSet<String> {
         let mut changed = BTreeSet::new();
         if *item != receipt.item {
@@ -120,7 +120,7 @@ impl State<'_> {
         self.live.resolve(item, declared, self.secrets).is_ok_and(|it| satisfies(&it, live))
     }
 
-    /// Returns the declared fields that an existing item without a receipt does not seem to have.
+    /// Returns the declared fields that may differ from those of an existing item without a receipt.
     fn unsatisfied(&self, item: &Item, class: Class, live: &Fields) -> BTreeSet<String> {
         let is_satisfied = |name: &str, value: &Value| match live.get(name) {
             Some(live) => self.has(item, value, live),

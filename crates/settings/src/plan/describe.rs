@@ -1,4 +1,4 @@
-//! Describes steps for people. No secret reaches the description.
+//! Builds human-readable descriptions of steps. They never contain secrets.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -77,7 +77,7 @@ fn live_value(state: &State<'_>, step: &Step, name: &str) -> Option<Value> {
     })
 }
 
-/// Returns the declared and the former items as the server has them now.
+/// Returns the current server state of the declared and previously declared items.
 fn before(state: &State<'_>, decisions: &Decisions) -> Settings {
     let mut items: BTreeMap<_, _> =
         state.settings.items.iter().map(|it| (&it.address, it.clone())).collect();

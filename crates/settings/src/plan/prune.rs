@@ -1,4 +1,4 @@
-//! Decides about the items that are ours but no longer declared.
+//! Plans the removal of managed items that are no longer declared.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Refuses changes that the server would ignore, or could make only by replacing something that holds data.
+//! Rejects changes that the server would ignore, or that require replacing an item that holds data.
 
 use serde_json::{Value, json};
 
@@ -37,11 +37,11 @@ pub(super) fn impossible(state: &State<'_>, decisions: &mut Decisions) -> Vec<Di
             let name = address.removal_name();
             let hint = match (step.class.holds_data(step.item.kind), state.receipt(&step.item)) {
                 (_, None) => {
-                    "it was created outside Vaultyard; declare it as it is, or use another name"
+                    "it was created outside Vaultyard; declare its current value, or use another name"
                         .to_owned()
                 }
                 (true, _) => format!(
-                    "restore the value, or use another name; to delete this one with its data, take it out of the document and list {name} in `remove`"
+                    "restore the value, or use another name; to delete the item and its data, remove its declaration and list {name} in `remove`"
                 ),
                 (false, _) => "restore the value, or use another name".to_owned(),
             };
@@ -75,7 +75,7 @@ fn is_fixed(state: &State<'_>, step: &Step, field: &str) -> bool {
         && !live.is_some_and(|live| satisfies(&declared, live) || is_default(live))
 }
 
-/// Gives a field of the step's item the value that it has in `current`.
+/// Sets a field of the step's item to its value in `current`.
 fn keep(step: &mut Step, field: &str, current: &Item) {
     let mut fields = flatten(step.item.kind, &step.item.fields);
     fields.remove(field);
@@ -85,7 +85,7 @@ fn keep(step: &mut Step, field: &str, current: &Item) {
 }
 
 fn missing_mount(state: &State<'_>, item: &Item) -> Option<Diagnostic> {
-    let message = format!("cannot create {}: nothing is mounted there", item.address);
+    let message = format!("cannot create {}: nothing is mounted at that path", item.address);
     let error =
         Diagnostic::new(&item.origin, message).hint("declare the mount in `auth` or `engines`");
     state.live.mounts.find(&item.address).is_none().then_some(error)

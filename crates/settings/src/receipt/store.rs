@@ -20,7 +20,7 @@ use crate::{Address, SettingsError};
 pub(crate) const MOUNT: &str = "vaultyard-settings";
 /// The size at which a segment is closed. It is escaped once more, and raft refuses entries of more than 1 MiB.
 const SEGMENT_BYTES: usize = 384 * 1024;
-/// How many segments may accumulate beyond twice the necessary number.
+/// The number of segments allowed beyond twice the necessary number, before compaction.
 const SPARE_SEGMENTS: usize = 8;
 
 /// One entry of the log.
@@ -103,7 +103,7 @@ impl Store {
         self.record(Record::Put(receipt.into()));
     }
 
-    /// Gives up an item. [`save`](Self::save) stores that.
+    /// Removes an item's receipt. [`save`](Self::save) persists the removal.
     pub(crate) fn forget(&mut self, address: &Address) {
         self.record(Record::Forget(address.clone()));
     }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::Fields;
 
-/// Some schemas give the default of a field in seconds as nanoseconds, which the server then refuses.
+/// Nanoseconds per second. Some schemas report a default in nanoseconds for a field that accepts only seconds.
 const NANOSECONDS: u64 = 1_000_000_000;
 
 /// The paths that no rate limit applies to in a new cluster.

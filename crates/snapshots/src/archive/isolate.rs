@@ -24,7 +24,7 @@ const KEY: u8 = 0x0a;
 /// `engines`. The result has no sealed checksums, so it needs a forced restore, like another cluster's snapshot.
 ///
 /// # Errors
-/// [`ArchiveError`]
+/// [`ArchiveError`] if the archive cannot be read or rewritten.
 pub fn isolate(archive: File, engines: &BTreeSet<String>) -> Result<File, ArchiveError> {
     keep_only(archive, &|key| stays(key, engines))
 }
@@ -33,7 +33,7 @@ pub fn isolate(archive: File, engines: &BTreeSet<String>) -> Result<File, Archiv
 /// server does not become active if it cannot open one of them, or if its configuration declares the same path.
 ///
 /// # Errors
-/// [`ArchiveError`]
+/// [`ArchiveError`] if the archive cannot be read or rewritten.
 pub fn without_audit_devices(archive: File) -> Result<File, ArchiveError> {
     keep_only(archive, &|key| !["core/audit", "core/local-audit"].contains(&key))
 }

@@ -34,7 +34,7 @@ pub enum Pulse {
 /// Requires the `get` permission on the Lease.
 ///
 /// # Errors
-/// [`ApiError`].
+/// Fails if the Lease cannot be read.
 pub async fn pulse(api: &Api, lease: &Reference, now: Timestamp) -> Result<Pulse, ApiError> {
     let first = Sign::from_lease(api.get(lease).await?.as_ref());
     if first.is_fresh(now) {

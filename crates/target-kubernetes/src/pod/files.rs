@@ -69,7 +69,8 @@ pub enum Delivered {
 /// Writes all of a server's files. The configuration is written last, atomically.
 ///
 /// # Errors
-/// [`FilesError`], before anything is written that the server reads.
+/// Fails if the volume has another owner or incomplete data, a certificate is missing, or on an I/O error. The server's
+/// configuration is then not written.
 pub fn prepare(paths: &Paths, server: &ServerName, configuration: &str) -> Result<(), FilesError> {
     claim_volume(paths, server)?;
     look_at_data(&paths.data())?;
@@ -89,7 +90,7 @@ pub fn prepare(paths: &Paths, server: &ServerName, configuration: &str) -> Resul
 /// restarts later keeps the restored data.
 ///
 /// # Errors
-/// [`FilesError::Unusable`]; the call can be repeated.
+/// Fails on an I/O error. It is safe to retry.
 pub fn discard_once(paths: &Paths, snapshot: &[u8]) -> Result<(), FilesError> {
     let (record, data, removed) = (paths.rolled_back(), paths.data(), paths.removed());
     if durable::read(&record).map_err(at(&record))?.as_deref() == Some(snapshot) {
@@ -107,7 +108,7 @@ pub fn discard_once(paths: &Paths, snapshot: &[u8]) -> Result<(), FilesError> {
 /// server must be reloaded.
 ///
 /// # Errors
-/// [`FilesError::Unusable`]; the call can be repeated.
+/// Fails on an I/O error. It is safe to retry.
 pub fn reconfigure(paths: &Paths, configuration: &str) -> Result<bool, FilesError> {
     let (file, loaded) = (paths.configuration(), paths.loaded_configuration());
     let text = |path: &Path| {
@@ -134,7 +135,7 @@ pub fn reconfigure(paths: &Paths, configuration: &str) -> Result<bool, FilesErro
 /// Records that the server has reloaded what [`reconfigure`] wrote.
 ///
 /// # Errors
-/// [`FilesError::Unusable`]; the server is then reloaded again.
+/// Fails on an I/O error. The server is then reloaded again.
 pub fn record_reload(paths: &Paths) -> Result<(), FilesError> {
     match std::fs::remove_file(paths.loaded_configuration()) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
@@ -148,7 +149,7 @@ pub fn record_reload(paths: &Paths) -> Result<(), FilesError> {
 /// certificate together.
 ///
 /// # Errors
-/// [`FilesError`]; the server's files are then unchanged.
+/// Fails if the certificate is missing or cannot be copied. The server's files are then unchanged.
 pub fn deliver_certificates(paths: &Paths, server: &ServerName) -> Result<Delivered, FilesError> {
     let source = |file: String| {
         let path = paths.certificates().join(&file);

@@ -196,7 +196,7 @@ impl PodHost {
     /// Replaces the server's Raft data with the [recovered](Paths::recovered) data.
     ///
     /// # Errors
-    /// [`HostError`]; the call can be repeated as long as the recovered data exists.
+    /// Fails if the data cannot be replaced. It is safe to retry while the recovered data exists.
     pub async fn take_recovered(&self) -> Result<(), HostError> {
         loop {
             self.take_data_away().await?;
@@ -245,12 +245,12 @@ impl Host for PodHost {
         self.seen.borrow().clone()
     }
 
-    /// Only kubelet knows the exit code. This adds why the unsealer restarted the server.
+    /// Returns the last restart by the unsealer, with its reason. Only kubelet knows the exit code.
     fn last_end(&self) -> Option<LastEnd> {
         self.restarted.borrow().clone()
     }
 
-    /// Each unsealer could read only its own server's log, so they would disagree on the winner.
+    /// Returns `None`. Each unsealer can read only its own server's log, so they would disagree on the winner.
     fn election_won(&self) -> Option<Timestamp> {
         None
     }

@@ -149,7 +149,7 @@ impl Paths {
         self.root.join("identities")
     }
 
-    /// The document.
+    /// The mounted cluster document.
     pub fn document(&self) -> PathBuf {
         self.root.join("document/cluster.yaml")
     }

@@ -13,7 +13,7 @@ pub enum NoRoom {
     Short {
         /// The number of nodes.
         nodes: u32,
-        /// `cpu`, `memory`, ...
+        /// The resource name, such as `cpu` or `memory`.
         resource: String,
     },
     /// The nodes, or their zones, already run another server of the cluster.

@@ -21,7 +21,7 @@ impl fmt::Display for Transport {
     }
 }
 
-/// A process.
+/// The process that holds an address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
     /// Its process id.

@@ -23,9 +23,9 @@ const PROGRESS_EVERY: Duration = Duration::from_millis(200);
 /// The parameters of a download.
 #[derive(Debug, Clone, Copy)]
 pub struct Fetch<'a> {
-    /// The software.
+    /// The server software to fetch.
     pub software: Software,
-    /// The version.
+    /// The version to fetch.
     pub version: &'a Version,
     /// The architecture, as in `std::env::consts::ARCH`.
     pub architecture: &'a str,
@@ -55,11 +55,11 @@ pub enum FetchError {
          ({known}); use one of those, or set spec.servers.binary to your own binary"
     )]
     Unknown {
-        /// The software.
+        /// The requested software.
         software: Software,
-        /// The version.
+        /// The requested version.
         version: Version,
-        /// The architecture.
+        /// The machine's CPU architecture.
         architecture: String,
         /// The versions that can be fetched.
         known: String,
@@ -93,7 +93,7 @@ pub enum FetchError {
     Refused {
         /// The requested package.
         package: String,
-        /// The cause.
+        /// The underlying error.
         source: WheelError,
     },
     /// Another process is fetching.
@@ -102,9 +102,9 @@ pub enum FetchError {
     /// A file system operation failed.
     #[error("cannot use {}", path.display())]
     Unusable {
-        /// The file or directory.
+        /// The path of the file or directory.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
 }
@@ -112,7 +112,7 @@ pub enum FetchError {
 /// Downloads, verifies and installs the binary, and returns its path.
 ///
 /// # Errors
-/// [`FetchError`]
+/// [`FetchError`] if the version is unknown, pip is missing, or the download or installation fails.
 pub async fn fetch(
     what: &Fetch<'_>,
     progress: &mut (dyn FnMut(Progress) + Send),
@@ -215,7 +215,7 @@ impl Drop for Workshop {
 }
 
 /// Runs pip with the inherited environment, which configures proxies, indexes and certificates. Its temporary files go
-/// into the workshop, where they are measured and cleaned up.
+/// into the download directory, where they are measured and cleaned up.
 async fn download(
     python: &Path,
     package: &str,

@@ -16,7 +16,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 /// The parameters of a search.
 #[derive(Debug, Clone, Copy)]
 pub struct Wanted<'a> {
-    /// The software.
+    /// The server software to find.
     pub software: Software,
     /// The exact version.
     pub version: &'a Version,
@@ -62,15 +62,15 @@ pub enum Unfit {
     /// It is missing or not executable.
     #[error("cannot execute {}: {why}", path.display())]
     NotExecutable {
-        /// The binary.
+        /// The path of the binary.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         why: String,
     },
     /// It does not print a recognisable version.
     #[error("{} is not {wanted}: its `version` command printed {said:?}", path.display())]
     Silent {
-        /// The binary.
+        /// The path of the binary.
         path: PathBuf,
         /// The expected software.
         wanted: Software,
@@ -80,7 +80,7 @@ pub enum Unfit {
     /// It is other software or another version.
     #[error("{} is {found_software} {found_version}, not {software} {version}", path.display())]
     Other {
-        /// The binary.
+        /// The path of the binary.
         path: PathBuf,
         /// The software that it reports.
         found_software: Software,

@@ -5,7 +5,7 @@ use vaultyard_model::{Software, Version};
 /// A package that is known to contain a server binary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KnownPackage {
-    /// The software.
+    /// The server software in the package.
     pub software: Software,
     /// Its version.
     pub version: &'static str,

@@ -14,9 +14,9 @@ use super::{CHECKSUM_FILE, sha256};
 /// A version that is fetchable or installed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
-    /// The software.
+    /// The server software.
     pub software: Software,
-    /// The version.
+    /// The server version.
     pub version: Version,
     /// Whether it can be fetched.
     pub known: bool,

@@ -29,9 +29,9 @@ pub enum WheelError {
     /// The wheel cannot be read, or the binary cannot be written.
     #[error("cannot use {}", path.display())]
     Unusable {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// The OS error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The wheel does not have the expected layout.

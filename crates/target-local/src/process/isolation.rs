@@ -5,17 +5,17 @@ use std::io;
 
 use landlock::{AccessNet, NetPort, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetStatus};
 
-/// The one port that is opened for UDP too.
+/// The DNS port, the only one that is also allowed for UDP.
 pub const DNS: u16 = 53;
 
 /// The protocols that this kernel can block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Closed {
-    /// Since Linux 7.2.
+    /// Both TCP and UDP, since Linux 7.2.
     TcpAndUdp,
-    /// Since Linux 6.7.
+    /// TCP only, since Linux 6.7.
     Tcp,
-    /// On older kernels, or if Landlock is disabled.
+    /// Neither, on older kernels or if Landlock is disabled.
     Nothing,
 }
 

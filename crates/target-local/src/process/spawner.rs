@@ -35,7 +35,7 @@ enum Request {
 }
 
 impl Spawner {
-    /// Starts the thread.
+    /// Starts the spawning thread.
     ///
     /// # Errors
     /// Fails if the thread cannot be created.
@@ -49,7 +49,7 @@ impl Spawner {
     /// repeated [handovers](Self::exec_new_binary).
     ///
     /// # Errors
-    /// As [`start`](Self::start).
+    /// Fails under the same conditions as [`start`](Self::start).
     pub fn here<T: Send>(work: impl FnOnce(Self) -> T + Send) -> io::Result<T> {
         let (requests, received) = mpsc::channel();
         let spawner = Self::from_sender(requests.clone());

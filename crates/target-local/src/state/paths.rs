@@ -38,7 +38,7 @@ pub struct Paths {
 }
 
 impl Paths {
-    /// `root` must be absolute.
+    /// Creates the paths under `root`, which must be absolute.
     pub(super) fn new(root: String) -> Self {
         Self { root }
     }

@@ -28,7 +28,7 @@ pub(super) struct ServerView<'a> {
 }
 
 impl ServerView<'_> {
-    /// Renders its name, with a marker if it is the leader.
+    /// Renders the server's name, with a marker if it is the leader.
     pub(super) fn name(&self) -> Span<'static> {
         let mark = if leads(self.server) { LEADER } else { " " };
         let name = Span::raw(format!("{mark} {}", self.server.name));

@@ -24,7 +24,7 @@ const LIST_WIDTH: u16 = 74;
 pub(super) enum Servers<'a> {
     /// Zones as columns, a card for each server.
     Cards { zones: Vec<Zone<'a>>, card: Card },
-    /// Lines, as wide as the screen.
+    /// A full-width list.
     List(Vec<Line<'static>>),
 }
 
@@ -37,7 +37,7 @@ pub(super) struct Zone<'a> {
 /// The level of detail of a card.
 #[derive(Clone, Copy)]
 pub(super) enum Card {
-    /// Everything.
+    /// Shows all fields.
     Roomy,
     /// Omits the address, and shows the reason in place of the index.
     Tight,
@@ -98,7 +98,7 @@ impl<'a> Servers<'a> {
         }
     }
 
-    /// Draws it.
+    /// Draws the layout.
     pub(super) fn render(&self, area: Rect, buffer: &mut Buffer) {
         match self {
             Self::Cards { zones, card } => {

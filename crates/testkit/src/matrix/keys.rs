@@ -22,7 +22,7 @@ pub fn transit() -> Cluster {
     cluster
 }
 
-/// Keys in Google's cloud.
+/// Returns a cluster that uses Google Cloud for its keys.
 pub(super) fn google() -> Cluster {
     let key = GoogleKey::new("projects/p/locations/l/keyRings/r/cryptoKeys/k").unwrap();
     let (bucket, prefix) = (Bucket::new("vault-keys").unwrap(), Prefix::new("vault").unwrap());
@@ -33,7 +33,7 @@ pub(super) fn google() -> Cluster {
     )
 }
 
-/// Keys in Amazon's cloud.
+/// Returns a cluster that uses AWS for its keys.
 pub(super) fn aws() -> Cluster {
     let region = || AwsRegion::new("eu-central-1").unwrap();
     let (bucket, prefix) = (Bucket::new("vault-keys").unwrap(), Prefix::new("vault").unwrap());

@@ -25,7 +25,7 @@ impl Authorised<'_> {
     /// Returns the paths of all audit devices, without the trailing slash.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn audit_devices(&self) -> Result<BTreeSet<String>, CallError> {
         self.paths("sys/audit").await
     }
@@ -33,7 +33,8 @@ impl Authorised<'_> {
     /// Enables a file audit device with mode 0600. `file` is relative to each server's working directory.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the path is in use, or the file cannot be written.
+    /// [`CallError`] if the request fails. The server returns 400 when the path is in use, or the file cannot be
+    /// written.
     pub async fn enable_audit_file(&self, path: &str, file: &str) -> Result<(), CallError> {
         let options = Options { file_path: file, mode: "0600" };
         let body = Enable { r#type: "file", description: "Made by Vaultyard.", options };

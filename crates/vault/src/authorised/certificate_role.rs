@@ -54,7 +54,7 @@ impl Authorised<'_> {
     /// Creates or replaces a role.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the CAs are not PEM.
+    /// [`CallError`] if the request fails. The server returns 400 when the CAs are not PEM.
     pub async fn write_certificate_role(&self, role: &CertificateRole) -> Result<(), CallError> {
         let body = RoleBody {
             certificate: &role.authorities,

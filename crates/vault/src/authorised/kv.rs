@@ -23,7 +23,7 @@ impl Authorised<'_> {
     /// Writes a new version of a secret with string values.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn write_kv(
         &self,
         mount: &str,
@@ -37,7 +37,7 @@ impl Authorised<'_> {
     /// Reads the latest version of a secret with string values. Returns `None` if it does not exist.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn read_kv(
         &self,
         mount: &str,

@@ -61,7 +61,7 @@ impl Authorised<'_> {
     /// Returns every auth method and secrets engine in all namespaces. Fails if a namespace is sealed or locked.
     ///
     /// # Errors
-    /// [`Unseen`].
+    /// [`Unseen`] if the mounts of any namespace cannot be listed.
     pub async fn every_mount(&self) -> Result<Vec<Mount>, Unseen> {
         let unseen = |namespace: &str| {
             let namespace = namespace.to_owned();
@@ -108,7 +108,7 @@ impl Authorised<'_> {
     /// Returns the paths of all secrets engines, without the trailing slash.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn mounts(&self) -> Result<BTreeSet<String>, CallError> {
         self.paths("sys/mounts").await
     }
@@ -116,7 +116,7 @@ impl Authorised<'_> {
     /// Returns the types of all secrets engines: `kv`, `database` and so on.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn mount_kinds(&self) -> Result<BTreeSet<String>, CallError> {
         let data: serde_json::Map<String, Value> =
             self.ask(Call::get("sys/mounts")).await?.data()?;
@@ -126,7 +126,7 @@ impl Authorised<'_> {
     /// Returns the paths of all auth methods, without the trailing slash.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn login_methods(&self) -> Result<BTreeSet<String>, CallError> {
         self.paths("sys/auth").await
     }
@@ -139,7 +139,7 @@ impl Authorised<'_> {
     /// Mounts a KV version 2 secrets engine.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the path is in use.
+    /// [`CallError`] if the request fails. The server returns 400 when the path is in use.
     pub async fn mount_kv(&self, path: &str) -> Result<(), CallError> {
         let body = Enable { r#type: "kv", options: Some(Options { version: "2" }) };
         self.ask(Call::put(format!("sys/mounts/{path}")).json(&body)?).await.map(drop)
@@ -148,7 +148,7 @@ impl Authorised<'_> {
     /// Enables an auth method of this type at `path`.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the path is in use.
+    /// [`CallError`] if the request fails. The server returns 400 when the path is in use.
     pub async fn enable_login(&self, kind: &str, path: &str) -> Result<(), CallError> {
         let body = Enable { r#type: kind, options: None };
         self.ask(Call::put(format!("sys/auth/{path}")).json(&body)?).await.map(drop)

@@ -29,7 +29,7 @@ impl Authorised<'_> {
     /// Checks that this token can list the servers.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn check_nodes(&self) -> Result<(), CallError> {
         self.nodes().await.map(drop)
     }

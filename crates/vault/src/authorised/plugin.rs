@@ -41,7 +41,7 @@ impl Authorised<'_> {
     /// Returns all external plugins.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn plugins(&self) -> Result<Vec<Registered>, CallError> {
         let catalog: Catalog = self.ask(Call::get("sys/plugins/catalog")).await?.data()?;
         let mut all = Vec::new();
@@ -62,7 +62,7 @@ impl Authorised<'_> {
     /// Registers a plugin in the catalog under this name.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the binary reports a different version.
+    /// [`CallError`] if the request fails. The server returns 400 when the binary reports a different version.
     pub async fn register(&self, name: &str, plugin: &Plugin) -> Result<(), CallError> {
         let body = json!({
             "command": plugin.file(),
@@ -78,7 +78,7 @@ impl Authorised<'_> {
     /// Removes a plugin from the catalog, even if it is in use.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn deregister(&self, plugin: &Registered) -> Result<(), CallError> {
         let path = entry(plugin.kind, &plugin.name, &plugin.version);
         self.ask(Call::new(Method::DELETE, path)).await.map(drop)
@@ -96,7 +96,7 @@ impl Authorised<'_> {
     /// Removes the mount created by `mount_plugin` and its data, if it exists.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn unmount_plugin(&self, plugin: &Registered) -> Result<(), CallError> {
         self.ask(Call::new(Method::DELETE, own_mount(plugin)).within(STARTS)).await.map(drop)
     }
@@ -104,7 +104,7 @@ impl Authorised<'_> {
     /// Sets the plugin version of a mount. It takes effect at the next reload.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn tune(&self, mount: &Mount, version: &str) -> Result<(), CallError> {
         let (namespace, route) = (escaped(&mount.namespace), escaped(&mount.route()));
         let tune = Call::put(format!("{namespace}sys/mounts/{route}/tune"));

@@ -1,4 +1,4 @@
-//! Policies.
+//! ACL policies.
 
 use serde::Serialize;
 use vaultyard_model::port::server::CallError;
@@ -15,7 +15,7 @@ impl Authorised<'_> {
     /// Writes an ACL policy, given as HCL.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the text is not a policy.
+    /// [`CallError`] if the request fails. The server returns 400 when the text is not a policy.
     pub async fn write_policy(&self, name: &str, text: &str) -> Result<(), CallError> {
         let call =
             Call::put(format!("sys/policies/acl/{name}")).json(&PolicyBody { policy: text })?;

@@ -43,7 +43,7 @@ impl Authorised<'_> {
     /// Checks that this token can read the raft configuration.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn check_raft(&self) -> Result<(), CallError> {
         self.raft_members().await.map(drop)
     }
@@ -51,7 +51,7 @@ impl Authorised<'_> {
     /// Removes a server from the raft configuration. Does nothing if it is not a member.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn remove_peer(&self, server_id: &str) -> Result<(), CallError> {
         let call = Call::put("sys/storage/raft/remove-peer").json(&RemoveBody { server_id })?;
         self.ask(call).await.map(drop)
@@ -61,7 +61,7 @@ impl Authorised<'_> {
     /// are unchanged.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn set_stabilization_time(&self, time: &str) -> Result<(), CallError> {
         let body = AutopilotBody { server_stabilization_time: time };
         let call = Call::put("sys/storage/raft/autopilot/configuration").json(&body)?;

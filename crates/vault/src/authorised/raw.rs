@@ -1,4 +1,4 @@
-//! Requests to any path, for callers that know the API themselves.
+//! Untyped requests to arbitrary API paths.
 
 use std::time::Duration;
 
@@ -10,14 +10,14 @@ use super::Authorised;
 use crate::call::Call;
 use crate::verification::requests::encoded;
 
-/// Generating a key or connecting to a database can take this long.
+/// The request timeout. It allows for generating a key or connecting to a database.
 const DEADLINE: Duration = Duration::from_secs(90);
 
 impl Authorised<'_> {
     /// Reads a path. `query` is empty, or starts with `?`.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn get(&self, path: &str, query: &str) -> Result<Value, CallError> {
         self.body(Call::get(encoded(path) + query)).await
     }
@@ -25,7 +25,7 @@ impl Authorised<'_> {
     /// Writes a path.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value, CallError> {
         self.body(Call::new(Method::POST, encoded(path)).json(body)?).await
     }
@@ -33,7 +33,7 @@ impl Authorised<'_> {
     /// Deletes a path.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn delete(&self, path: &str) -> Result<Value, CallError> {
         self.body(Call::new(Method::DELETE, encoded(path))).await
     }

@@ -91,7 +91,7 @@ impl Authorised<'_> {
     /// Starts a rotation that requires verification of the new shares.
     ///
     /// # Errors
-    /// [`CallError`]; 400 while another rotation is in progress.
+    /// [`CallError`] if the request fails. The server returns 400 while another rotation is in progress.
     pub async fn begin_rotation(
         &self,
         kind: KeyKind,
@@ -109,7 +109,7 @@ impl Authorised<'_> {
     /// Submits an old share.
     ///
     /// # Errors
-    /// [`CallError`]; 400 at the last share when one of them was wrong.
+    /// [`CallError`] if the request fails. The server returns 400 at the last share when one of them was wrong.
     pub async fn continue_rotation(
         &self,
         kind: KeyKind,
@@ -135,7 +135,7 @@ impl Authorised<'_> {
     /// Submits a new share for verification. Returns whether the new shares have replaced the old ones.
     ///
     /// # Errors
-    /// [`CallError`]; 400 at the last share when one of them was wrong.
+    /// [`CallError`] if the request fails. The server returns 400 at the last share when one of them was wrong.
     pub async fn verify_rotation(
         &self,
         kind: KeyKind,
@@ -151,7 +151,7 @@ impl Authorised<'_> {
     /// Cancels the rotation in progress, if any. Unverified new shares never become valid.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn cancel_rotation(&self, kind: KeyKind) -> Result<(), CallError> {
         let mut call = Call::new(Method::DELETE, self.rotation(kind, "init"));
         if !self.client.software().rotates_shares() {

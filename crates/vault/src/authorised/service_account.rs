@@ -13,7 +13,7 @@ use crate::json::Exposed;
 pub struct ServiceAccountRole {
     /// The role's name.
     pub name: String,
-    /// The service account.
+    /// The name of the service account.
     pub account: String,
     /// Its namespace.
     pub namespace: String,
@@ -71,7 +71,7 @@ impl Authorised<'_> {
     /// Creates or replaces a role of the auth method at `mount`.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn write_service_account_role(
         &self,
         mount: &str,
@@ -101,7 +101,7 @@ impl Authorised<'_> {
     /// Replaces the configuration of the auth method at `mount`. The server does not test it.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the CAs are not PEM.
+    /// [`CallError`] if the request fails. The server returns 400 when the CAs are not PEM.
     pub async fn configure_token_review(
         &self,
         mount: &str,

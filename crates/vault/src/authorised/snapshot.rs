@@ -21,7 +21,7 @@ impl Authorised<'_> {
     /// Streams the archive from `GET sys/storage/raft/snapshot`. Only its checksums show whether it is complete.
     ///
     /// # Errors
-    /// [`CallError`]; 307 when the server is not the leader.
+    /// [`CallError`] if the request fails. The server returns 307 when the server is not the leader.
     pub async fn snapshot(&self, to: mpsc::Sender<Bytes>) -> Result<(), CallError> {
         let call = Call::get("sys/storage/raft/snapshot").only_here().within(PIECE);
         self.client.download(Call { token: Some(self.token), ..call }, to).await
@@ -31,7 +31,7 @@ impl Authorised<'_> {
     /// the cluster's current keys. The server restores it after responding, and is unresponsive for a few seconds.
     ///
     /// # Errors
-    /// [`CallError`]; 400 for an archive under other keys.
+    /// [`CallError`] if the request fails. The server returns 400 for an archive under other keys.
     pub async fn restore(
         &self,
         pieces: mpsc::Receiver<io::Result<Bytes>>,
@@ -43,7 +43,7 @@ impl Authorised<'_> {
     /// itself and needs those keys to unseal.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn restore_of_other_keys(
         &self,
         pieces: mpsc::Receiver<io::Result<Bytes>>,

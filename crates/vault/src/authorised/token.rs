@@ -72,18 +72,18 @@ impl Authorised<'_> {
         done
     }
 
-    /// `auth/token/lookup-self`.
+    /// Looks up the client's own token (`auth/token/lookup-self`).
     ///
     /// # Errors
-    /// [`CallError`]; 403 when the token is invalid, expired or revoked.
+    /// [`CallError`] if the request fails. The server returns 403 when the token is invalid, expired or revoked.
     pub async fn look_up_self(&self) -> Result<TokenSeen, CallError> {
         self.ask(Call::get("auth/token/lookup-self")).await?.data()
     }
 
-    /// `auth/token/revoke-self`.
+    /// Revokes the client's own token (`auth/token/revoke-self`).
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn revoke_self(&self) -> Result<(), CallError> {
         self.ask(Call::put("auth/token/revoke-self")).await.map(drop)
     }
@@ -91,7 +91,7 @@ impl Authorised<'_> {
     /// Calls `auth/token/lookup-accessor`. Returns `None` if no token has this accessor.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn look_up_accessor(&self, accessor: &str) -> Result<Option<TokenSeen>, CallError> {
         let call = Call::put("auth/token/lookup-accessor").json(&AccessorBody { accessor })?;
         match self.ask(call).await {
@@ -101,10 +101,10 @@ impl Authorised<'_> {
         }
     }
 
-    /// `auth/token/revoke-accessor`. Nothing happens when no token has this accessor.
+    /// Revokes a token by its accessor (`auth/token/revoke-accessor`). An unknown accessor is not an error.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn revoke_accessor(&self, accessor: &str) -> Result<(), CallError> {
         let call = Call::put("auth/token/revoke-accessor").json(&AccessorBody { accessor })?;
         match self.ask(call).await {
@@ -116,7 +116,7 @@ impl Authorised<'_> {
     /// Lists all token accessors.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn accessors(&self) -> Result<Vec<String>, CallError> {
         let answer = self.ask(Call::get("auth/token/accessors?list=true")).await?;
         answer.data::<Keys>().map(|data| data.keys)

@@ -37,7 +37,7 @@ impl Authorised<'_> {
     /// Encrypts with the latest key version and returns `vault:v1:...`. Decryption requires the same associated data.
     ///
     /// # Errors
-    /// [`CallError`].
+    /// [`CallError`] if the request fails or the server rejects it.
     pub async fn transit_encrypt(
         &self,
         mount: &str,
@@ -54,7 +54,8 @@ impl Authorised<'_> {
     /// Decrypts a ciphertext from any key version that the server still has.
     ///
     /// # Errors
-    /// [`CallError`]; 400 when the ciphertext or the associated data was changed.
+    /// [`CallError`] if the request fails. The server returns 400 when the ciphertext or the associated data was
+    /// changed.
     pub async fn transit_decrypt(
         &self,
         mount: &str,

@@ -12,7 +12,7 @@ const LONGEST: usize = 300;
 /// A request to the cluster, displayed like `GET /v1/sys/health`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Requested {
-    /// The method.
+    /// The HTTP method.
     pub method: String,
     /// The path after `/v1/`.
     pub path: String,
@@ -25,7 +25,7 @@ pub enum Expected {
     Success,
     /// A specific response.
     Answer {
-        /// The status.
+        /// The HTTP status code.
         status: u16,
         /// Text that one of its errors must contain.
         error: Option<String>,
@@ -37,7 +37,7 @@ pub enum Expected {
 pub enum Came {
     /// A response.
     Answer {
-        /// The status.
+        /// The HTTP status code.
         status: u16,
         /// Its errors, each in one line.
         errors: Vec<String>,
@@ -52,7 +52,7 @@ pub enum Came {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{request}: expected {expected}, got {came}")]
 pub struct Difference {
-    /// The request.
+    /// The request that was sent.
     pub request: Requested,
     /// The expected response.
     pub expected: Expected,

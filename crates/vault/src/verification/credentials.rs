@@ -51,7 +51,7 @@ struct Jwt<'a> {
 type Read<'a> = &'a (dyn Fn(&Path) -> Result<Secret, String> + Send + Sync);
 
 impl Credentials {
-    /// Reads the files.
+    /// Loads the credentials from the login's files.
     pub(super) fn from_login(login: &CheckLogin, read: Read<'_>) -> Result<Self, Reason> {
         match login {
             CheckLogin::Token { file } => {

@@ -38,7 +38,7 @@ pub enum Reason {
     /// A successful response lacks a required field.
     #[error("{request}: expected {missing}, got a response without it")]
     Incomplete {
-        /// The request.
+        /// The request that was sent.
         request: Requested,
         /// The missing content.
         missing: &'static str,
@@ -63,13 +63,13 @@ pub enum Reason {
     Certificate {
         /// The address that presents it.
         address: Address,
-        /// The problem.
+        /// Why the certificate is not trusted.
         distrust: Distrust,
     },
     /// Retries did not establish a TLS connection in time.
     #[error("{address}: expected a TLS connection, got {came}; gave up after {} (time limit: {})", seconds(*took), seconds(*within))]
     NoHandshake {
-        /// The address.
+        /// The address that the check connected to.
         address: Address,
         /// The last failure.
         came: Came,
@@ -91,7 +91,7 @@ pub enum Reason {
     /// A command cannot be started or awaited.
     #[error("cannot run {program:?}: {why}")]
     CannotRun {
-        /// The program.
+        /// The name of the executable.
         program: String,
         /// The operating system's error.
         why: String,
@@ -99,7 +99,7 @@ pub enum Reason {
     /// A command did not exit with status 0.
     #[error("{program:?} failed ({status}){}", last_output(output))]
     Exited {
-        /// The program.
+        /// The name of the executable.
         program: String,
         /// Its exit code or signal.
         status: ExitStatus,
@@ -109,7 +109,7 @@ pub enum Reason {
     /// A command exceeded the time limit.
     #[error("{program:?} was killed (time limit: {}){}", seconds(*within), last_output(output))]
     Killed {
-        /// The program.
+        /// The name of the executable.
         program: String,
         /// How long the check may take.
         within: Duration,

@@ -23,7 +23,7 @@ pub struct Replayed {
 /// Creates one token per set of policies. Omits reads for which the server refuses a token, such as root token reads.
 ///
 /// # Errors
-/// The server does not answer.
+/// Fails if the server does not respond.
 pub async fn with_tokens(
     administrator: Authorised<'_>,
     reads: Vec<Read>,
@@ -56,7 +56,7 @@ impl<'a> Replay<'a> {
     /// Creates a client that allows `within` for each read.
     ///
     /// # Errors
-    /// TLS cannot be set up.
+    /// Fails if TLS cannot be set up.
     pub fn new(target: &'a Target, within: Duration, now: Timestamp) -> Result<Self, Reason> {
         Requests::new(target, None, Limit::begin(within), now).map(Self)
     }
@@ -64,7 +64,7 @@ impl<'a> Replay<'a> {
     /// Replays one read, ignoring the response body.
     ///
     /// # Errors
-    /// The read does not succeed.
+    /// Fails if the server does not return a successful response.
     pub async fn send(&mut self, Replayed { read, token }: &Replayed) -> Result<(), Reason> {
         self.0.token = token.as_ref().map(|it| it.0.duplicate());
         self.0.limit = Limit::begin(self.0.limit.within);

@@ -21,7 +21,7 @@ pub struct Target {
     /// The name that the certificate must be valid for.
     pub(super) name: TlsName<'static>,
     roots: Arc<RootCertStore>,
-    /// The same CAs as PEM, for commands.
+    /// The trusted CAs as PEM, for commands.
     pub(super) pem: Vec<u8>,
 }
 

@@ -11,7 +11,7 @@ use super::requests::{Ask, Requests, encoded};
 
 #[derive(Serialize, Deserialize, PartialEq)]
 struct Plain {
-    /// Base64.
+    /// The plaintext, in base64.
     plaintext: String,
 }
 

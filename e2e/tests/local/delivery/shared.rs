@@ -58,7 +58,7 @@ fn another_machine_approves_and_a_release_without_a_safe_rollback_stops() {
         heads
     );
     let changed = home.shell("sed -i '$s/frozen/resumed/' state/production.log; vaultyard history");
-    assert!(changed.stderr.contains("differs from"), "{changed:#?}");
+    assert!(changed.stderr.contains("has diverged from"), "{changed:#?}");
 }
 
 #[test]

@@ -56,7 +56,7 @@ pub enum KeyFilesSeen {
 
 /// A desired object, and the state of the existing object with its name.
 pub struct ExistingObject {
-    /// The object.
+    /// The desired object's kind, namespace and name.
     pub reference: Reference,
     /// The state of the existing object.
     pub ownership: ObjectOwnership,
@@ -82,16 +82,16 @@ pub enum ObjectOwnership {
 /// A node that can run the servers, now or once it has recovered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Node {
-    /// Its name.
+    /// The node name.
     pub name: String,
-    /// Its zone, if it is in one.
+    /// The node's zone label, if it has one.
     pub zone: Option<String>,
 }
 
 /// A StorageClass.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Class {
-    /// Its name.
+    /// The StorageClass name.
     pub name: String,
     /// Whether it is the default class.
     pub is_default: bool,

@@ -15,9 +15,9 @@ pub enum Finding {
     Rights(Vec<Act>),
     /// An object with the same name has another owner.
     Foreign {
-        /// The object.
+        /// The conflicting object's kind and name.
         object: String,
-        /// Its owner.
+        /// A description of its current owner.
         whose: String,
     },
     /// Another manager owns fields of one of our objects.
@@ -26,12 +26,12 @@ pub enum Finding {
     Unfollowed(Violation),
     /// An object with the same name is being deleted.
     Ending {
-        /// The object.
+        /// The terminating object's kind and name.
         object: String,
     },
     /// The API server does not know a kind that the document requires.
     NoSuchKind {
-        /// The object.
+        /// The object that cannot be created.
         object: String,
         /// The kind, with its version.
         version: String,
@@ -54,7 +54,7 @@ pub enum Finding {
     },
     /// A zone in the document has no node.
     EmptyZone {
-        /// The zone.
+        /// The zone without a node.
         zone: String,
         /// The existing zones.
         known: Vec<String>,
@@ -77,7 +77,7 @@ pub enum Finding {
     },
     /// A zone in the document has no node, and is not in the cluster's region.
     OtherRegion {
-        /// The zone.
+        /// The zone outside the region.
         zone: String,
         /// A zone in the cluster's region.
         example: String,
@@ -88,7 +88,7 @@ pub enum Finding {
     NoKeyFiles {
         /// The Secret's namespace.
         namespace: String,
-        /// Its name.
+        /// The Secret's name.
         secret: String,
         /// The missing files.
         missing: Vec<Missing>,
@@ -104,12 +104,12 @@ pub enum Finding {
     },
     /// The volumes need to be expanded, but their StorageClass does not allow it.
     FixedSize {
-        /// The StorageClass.
+        /// The name of the StorageClass.
         class: String,
     },
     /// The document specifies a StorageClass that does not exist.
     UnknownClass {
-        /// The StorageClass.
+        /// The name of the missing StorageClass.
         class: String,
         /// The existing classes.
         classes: Vec<String>,

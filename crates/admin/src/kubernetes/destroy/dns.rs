@@ -14,7 +14,7 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 
 use super::PAUSE;
 
-/// Enough time for one DNS reconciliation and a change at the provider.
+/// The timeout for removing the records. It allows for one DNS reconciliation and a change at the provider.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Asks the certificates controller to remove the records. A failure does not stop `destroy`.

@@ -16,7 +16,7 @@ use vaultyard_target_kubernetes::kind::{CONFIG_MAP, SECRET, SERVICE_ACCOUNT, VOL
 
 use crate::kubernetes::connect;
 
-/// If anything is left, an object of one of these kinds is.
+/// The kinds to search. Every cluster with leftovers has at least one object of these kinds.
 const LOOKED_FOR: [vaultyard_target_kubernetes::kind::Kind; 4] =
     [SERVICE_ACCOUNT, CONFIG_MAP, SECRET, VOLUME_CLAIM];
 

@@ -14,7 +14,7 @@ use vaultyard_runtime::progress::Progress;
 
 use crate::arguments::CertificatesCommand;
 
-/// The kubelet propagates a changed Secret to a pod within two minutes.
+/// The timeout for a step. The kubelet can need two minutes to propagate a changed Secret to a pod.
 const DEADLINE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -52,7 +52,7 @@ pub(super) trait Replacing {
     /// Describes a component that does not trust the new CA yet (`Begun`), or that still serves a certificate that is
     /// not from the signing CA (`Signing`).
     async fn lacks(&self, now: Rotation) -> Result<Option<String>, Failure>;
-    /// Returns where clients can find the root certificates.
+    /// Returns the location of the root certificates, for distribution to clients.
     fn roots(&self) -> String;
 }
 

@@ -21,7 +21,7 @@ use crate::shell::SameCluster;
 
 /// The keyword that is accepted in place of a release.
 const MAINTENANCE: &str = "maintenance";
-/// A rejection counts after this too, but a statement needs an expiry.
+/// The nominal validity of a rejection. Rejections never expire, but the statement format requires an expiry.
 const REJECTION_VALIDITY: Duration = Duration::from_secs(24 * 3600);
 
 pub(crate) async fn approve(common: &Common, arguments: &Approve) -> Result<ExitCode, Failure> {
@@ -104,7 +104,7 @@ fn runs(state: &EnvironmentState, release: &Digest) -> bool {
     state.running.as_ref() == Some(release) && state.verified_since.is_some()
 }
 
-/// Asks the question if there is one, then signs and submits the ballot. Returns what is still missing.
+/// Prompts with `question`, if any, then signs and submits the ballot. Returns what the approval still lacks.
 async fn vote_on(
     common: &Common,
     folder: &Folder,

@@ -20,7 +20,7 @@ pub(crate) fn output(directory: &Path, words: &[&str], files: &[PathBuf]) -> Opt
     Some(String::from_utf8_lossy(&output.stdout).trim_end().to_owned())
 }
 
-/// Returns the user's name and address in Git.
+/// Returns Git's configured user name and email address.
 pub(super) fn user(directory: &Path) -> Option<String> {
     let setting = |name| output(directory, &["config", name], &[]).filter(|it| !it.is_empty());
     let address = setting("user.email")?;
@@ -32,9 +32,9 @@ pub(super) struct Git {
     directory: PathBuf,
     /// The top of the working tree.
     root: PathBuf,
-    /// The release's files that are in the repository, those with approvers last.
+    /// The release's files that are in the repository. Approvers files come last.
     files: Vec<PathBuf>,
-    /// How many of them are not approvers files.
+    /// The number of leading entries in `files` that are not approvers files.
     documents: usize,
     source: Source,
     has_named_author: bool,
@@ -43,7 +43,7 @@ pub(super) struct Git {
 }
 
 impl Git {
-    /// Describes the checkout of the pipeline in `file`. `author` is the user's own statement.
+    /// Opens the checkout of the pipeline in `file`. `author` is an author that the user specified explicitly.
     pub(super) fn open(
         file: &Path,
         files: &PipelineFiles,
@@ -127,7 +127,7 @@ impl Git {
             .and_then(|it| output(&self.directory, words, it))
     }
 
-    /// Reads a commit object, which names its parents even where a shallow clone ends.
+    /// Reads a raw commit object, which lists its parents even at the boundary of a shallow clone.
     fn commit(&self, id: &str) -> Option<Commit> {
         // The id may come from a log that others can write.
         let id =

@@ -5,7 +5,7 @@ use similar::TextDiff;
 use vaultyard_delivery::difference::Difference;
 use vaultyard_pipeline::{Plan, Vulnerabilities};
 
-/// Values with more characters appear as a diff.
+/// The maximum length of an inline value, in characters. Longer values appear as a diff.
 const MAX_INLINE: usize = 80;
 
 /// Formats the plan of a release for one environment. It is empty if the environment does not change.

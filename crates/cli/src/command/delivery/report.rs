@@ -23,7 +23,7 @@ pub(crate) struct Report {
     arrived: bool,
     failed: Vec<String>,
     environments: Vec<Row>,
-    /// What the user can do next.
+    /// Suggested next steps for the user.
     #[serde(skip)]
     hints: Vec<String>,
 }
@@ -33,12 +33,12 @@ pub(crate) struct Report {
 struct Row {
     name: String,
     done: bool,
-    /// What the environment is waiting for.
+    /// A description of what the environment is waiting for.
     message: String,
-    /// The release that it runs.
+    /// The name of the running release.
     running: Option<String>,
     location: Option<Place>,
-    /// Why it is not healthy.
+    /// The reason why the environment is unhealthy, if it is.
     problem: Option<String>,
     #[serde(flatten)]
     plan: Plan,
@@ -138,7 +138,7 @@ pub(super) fn dry_run(
     output::note(common, "\nThis was a dry run; nothing was changed.")
 }
 
-/// Prints what runs where.
+/// Prints the release that each environment runs.
 pub(super) fn overview(
     common: &Common,
     ending: Ending,

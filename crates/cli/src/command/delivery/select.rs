@@ -143,7 +143,7 @@ fn inputs(command: &mut Command) -> (Option<&mut Option<PathBuf>>, Option<&mut I
     }
 }
 
-/// Runs `up` again without `--environment`. It repeats its own command line at each restart, which must not depend on
+/// Re-executes `up` without `--environment`. `up` reuses its command line at each restart, so that must not depend on
 /// the checkout.
 fn exec_up(common: &Common, state: &Path, up: &Up) -> Failure {
     let program = match system::own_program_or_refuse() {

@@ -99,7 +99,7 @@ fn wanted(record: &DnsRecord) -> Result<Wanted, String> {
     let kind = RecordKind::named(&record.kind);
     let kind = kind.ok_or_else(|| format!("unsupported record type {:?}", record.kind))?;
     if record.targets.is_empty() {
-        return Err("there are no targets".to_owned());
+        return Err("`targets` is empty".to_owned());
     }
     Ok(Wanted {
         name,

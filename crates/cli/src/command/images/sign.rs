@@ -64,7 +64,7 @@ fn key(named: &str) -> Result<SigningKey, Failure> {
         let is_password = matches!(error, KeyError::Password);
         let failure = bad_input(error);
         if is_password {
-            failure.hint(format!("set {PASSWORD} to the key's password, as for cosign"))
+            failure.hint(format!("set {PASSWORD} to the key's password"))
         } else {
             failure
         }

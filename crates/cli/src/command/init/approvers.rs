@@ -11,7 +11,7 @@ use super::flags::is_email;
 const DEFAULT_KEYS: [&str; 5] =
     ["id_ed25519.pub", "id_ed25519_sk.pub", "id_ecdsa.pub", "id_ecdsa_sk.pub", "id_rsa.pub"];
 
-/// Returns the line for a value of `--approver`.
+/// Returns the approvers file entry for an `--approver` value.
 pub(super) fn given(value: &str) -> Result<String, Failure> {
     let parts = value.split_once('=').ok_or_else(|| "it names no key file".to_owned());
     parts.and_then(|(email, file)| line(email, Path::new(file))).map_err(|why| {
@@ -20,7 +20,7 @@ pub(super) fn given(value: &str) -> Result<String, Failure> {
     })
 }
 
-/// Returns the line for the user, if they have a key.
+/// Returns the approvers file entry for the current user, if they have a default SSH key.
 pub(super) fn own(email: &str, home: &Path) -> Option<String> {
     DEFAULT_KEYS.iter().find_map(|name| line(email, &home.join(".ssh").join(name)).ok())
 }

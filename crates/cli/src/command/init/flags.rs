@@ -66,7 +66,7 @@ impl Flag {
         Err(Failure::text(Kind::BadInput, what))
     }
 
-    /// Returns the given value, or asks until the answer is valid. An empty answer gives up.
+    /// Returns the given value, or prompts until the answer is valid. Fails on an empty answer.
     pub(super) fn require(
         &self,
         given: Option<&str>,
@@ -98,7 +98,7 @@ fn is_domain(text: &str) -> bool {
     DnsName::new(text).is_ok_and(|name| name.as_str().contains('.'))
 }
 
-/// Accepts the common addresses, which have no special meaning in an allowed signers file.
+/// Returns whether the text is a plain email address, without characters that are special in an allowed signers file.
 pub(super) fn is_email(text: &str) -> bool {
     text.split_once('@').is_some_and(|(user, domain)| {
         user.starts_with(|first: char| first.is_ascii_alphanumeric())

@@ -68,7 +68,7 @@ impl Values {
             }
         }
         let root = root.to_str().ok_or_else(|| {
-            let what = format!("cannot name {} in a document: it is not UTF-8", root.display());
+            let what = format!("cannot use {}: the path is not valid UTF-8", root.display());
             Failure::text(Kind::BadInput, what).hint("choose another directory")
         })?;
         let version = version(arguments.server_version.as_deref())?;

@@ -14,7 +14,7 @@ use vaultyard_target_local::state::StateError;
 use crate::arguments::Common;
 use crate::output;
 
-/// Works without a cluster too, because `up` does not create one while a store has another owner.
+/// Adopts the stores for a local cluster. It need not exist yet, because `up` refuses stores with another owner.
 pub(super) async fn on_this_machine(
     common: &Common,
     file: Option<&Path>,

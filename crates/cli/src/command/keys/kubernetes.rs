@@ -83,7 +83,7 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
     }
 }
 
-/// A server that does not have the current settings yet would stay sealed, so the rollout must be complete.
+/// Changes the stored shares. Requires a complete rollout: a server with outdated settings would stay sealed.
 async fn change_shares(
     common: &Common,
     cluster: &ClusterHandle,

@@ -32,7 +32,7 @@ pub(super) async fn run(target: Target, arguments: &TakeOver) -> Result<ExitCode
     let bucket = Bucket::new(&arguments.bucket);
     let bucket = bucket.ok_or_else(|| wrong("a valid bucket name", &arguments.bucket))?;
     let key = GoogleKey::new(&arguments.kms_key);
-    let key = key.ok_or_else(|| wrong("the full name of a key", &arguments.kms_key))?;
+    let key = key.ok_or_else(|| wrong("a Cloud KMS key name", &arguments.kms_key))?;
     let (store, encryption) = key_store::open_elsewhere(&cluster.keys)?;
     if let Some((owner, _)) = owner::look(&*store).await.map_err(failed)?.owner {
         let text = format!("cannot use {}: it belongs to {owner}", store.describe());

@@ -31,7 +31,7 @@ pub(crate) async fn of(
     }
     let Some(file) = common.location().file(file).await? else {
         super::warn(&[
-            "spec.settings is left out, because the cluster's stored document is used; \
+            "spec.settings is skipped, because the cluster's stored document is used; \
              pass --environment NAME for an environment of a pipeline, or else --file",
         ]);
         return Ok(None);
@@ -50,7 +50,7 @@ pub(crate) struct Included {
 }
 
 impl Included {
-    /// Loads and checks the settings of a document, so that an error in them changes nothing.
+    /// Loads and validates a document's settings up front, so that an error is reported before anything changes.
     pub(crate) async fn read(
         common: &Common,
         file: Option<&Path>,

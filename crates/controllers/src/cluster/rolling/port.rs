@@ -29,7 +29,7 @@ use crate::cluster::nodes::Nodes;
 use crate::snapshots::{bound_in, question};
 use crate::{standing, version_change};
 
-/// How long a new pod may take to get an address, and the usual upper bound for its DNS record to appear after that.
+/// The timeout for a new pod to get an address, and the usual maximum delay until its DNS record appears.
 const COMES: Duration = Duration::from_secs(60);
 const NAMED: Duration = Duration::from_secs(2);
 /// How long a server may take to leave, and how long it must be unresponsive to count as permanently down. An
@@ -40,7 +40,7 @@ const GONE: Duration = Duration::from_secs(20);
 /// next probe, which runs every second.
 const COUNTED: Duration = Duration::from_secs(3);
 const SOON: Duration = Duration::from_millis(100);
-/// How long the leader may take for a snapshot.
+/// The timeout for the leader to take a snapshot.
 const SNAPSHOT: Duration = Duration::from_secs(60);
 
 /// The rollout port for server pods.

@@ -15,7 +15,7 @@ use crate::record::Generation;
 const UNANSWERED: u32 = 2;
 /// How long a server that is being unsealed may show no progress.
 const HANG_LASTS: SignedDuration = SignedDuration::from_secs(10);
-/// The same limit after a restart has not helped.
+/// How long a server may show no progress after a restart has not helped.
 const RESTART_AGAIN: SignedDuration = SignedDuration::from_secs(60);
 
 pub(super) fn decide(seen: &UnsealFacts, keys: &Generation) -> Decided {

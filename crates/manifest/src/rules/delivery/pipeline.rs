@@ -40,7 +40,7 @@ pub(crate) fn pipeline(document: &Pipeline, root: &Node, report: &mut Report<'_>
 /// The environments as they were written.
 struct Names<'a> {
     nodes: &'a [Node],
-    /// `None` if the name is missing or not a string.
+    /// The environment names. An entry is `None` if the name is missing or not a string.
     names: Vec<Option<&'a str>>,
 }
 

@@ -8,7 +8,7 @@ use super::{RecordKind, RecordName};
 /// The maximum length of a TXT chunk.
 const LONGEST_PART: usize = 255;
 
-/// Writes a value.
+/// Formats a value in zone file syntax.
 pub fn write(kind: RecordKind, value: &str) -> String {
     match kind {
         RecordKind::A | RecordKind::Aaaa => value.to_owned(),

@@ -9,9 +9,9 @@ use super::{Resource, ingress, resource, traefik};
 use crate::kubernetes::names::Names;
 use crate::kubernetes::object::Object;
 
-/// The port of the proxies' Service that everything in front of them uses.
+/// The name of the proxies' Service port that the Ingress or Gateway routes to.
 pub(super) const PORT: &str = "https";
-/// The same port as a number.
+/// The number of the proxies' Service port.
 pub(super) const PORT_NUMBER: i32 = 443;
 /// The proxy's health check path. It also succeeds while there is no leader, because holding requests is better than a
 /// load balancer without backends.

@@ -15,7 +15,7 @@ use super::google;
 use crate::kubernetes::names::Names;
 use crate::kubernetes::object::Object;
 
-/// The group and version of its kinds.
+/// The `apiVersion` of the Gateway API kinds.
 const VERSION: &str = "gateway.networking.k8s.io/v1";
 /// The name of our Gateway's HTTPS listener.
 const HTTPS: &str = "https";

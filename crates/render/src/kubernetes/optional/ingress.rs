@@ -1,4 +1,4 @@
-//! The Ingress.
+//! Renders the Ingress in front of the proxies.
 
 use std::collections::BTreeMap;
 

@@ -82,7 +82,8 @@ pub(super) fn of_pipeline(all: &mut Prerequisites, store: &Store, shared: &Share
     }
 }
 
-/// Adds a bucket in which the servers create and read objects. The array has the purposes of the three entries.
+/// Adds a bucket in which the servers may create and read objects. The array holds the purpose labels of the bucket and
+/// the two grants.
 fn write_once(
     collector: &mut Collector<'_>,
     place: &Place<'_>,
@@ -96,7 +97,7 @@ fn write_once(
     place.allow_listing(collector.all, &servers, shared);
 }
 
-/// Lets the servers delete the objects whose names begin with `start`, and expires the versions that this leaves.
+/// Lets the servers delete objects with the prefix `start`, and expires the resulting noncurrent versions.
 fn deletable(
     collector: &mut Collector<'_>,
     Place { bucket, prefix }: &Place<'_>,

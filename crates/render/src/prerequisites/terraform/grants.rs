@@ -8,7 +8,7 @@ use crate::prerequisites::grant::{Condition, Grant, Member, Target, Workload};
 use crate::prerequisites::list::Prerequisites;
 use crate::prerequisites::resource::{self, Key, KeyRing, Resource};
 
-/// The start of the principal of every Kubernetes ServiceAccount in the project.
+/// The principal prefix of the project's Kubernetes ServiceAccounts.
 const WORKLOADS: &str = "principal://iam.googleapis.com/projects/${data.google_project.gke.number}\
                          /locations/global/workloadIdentityPools/${var.project}.svc.id.goog/subject";
 

@@ -1,4 +1,4 @@
-//! Tracks whether something that Vaultyard's own logins need was deleted from the cluster.
+//! Detects the deletion of auth configuration that Vaultyard needs to log in.
 
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_keys::access::Settings;
@@ -7,16 +7,17 @@ use vaultyard_model::port::reconciler::Waiting;
 
 use super::ServerClients;
 
-/// The time between two checks while nothing points to damage. Each check logs in twice.
+/// The interval between routine checks. Each check logs in twice.
 const CHECK_EVERY: SignedDuration = SignedDuration::from_secs(30);
-/// A restore renews the roles a moment after the data. Damage that lasts longer needs the user.
+/// The grace period before missing auth configuration is reported. A restore recreates the roles shortly after the
+/// data.
 const SETTLES_WITHIN: SignedDuration = SignedDuration::from_secs(10);
 
 /// The result of the last check.
 #[derive(Default)]
 pub(super) struct Damage {
     checked: Option<Timestamp>,
-    /// What is missing, and since when something is.
+    /// The missing configuration, and when a problem was first detected.
     found: Option<(Missing, Timestamp)>,
 }
 
@@ -26,7 +27,7 @@ impl Damage {
         Self { checked: Some(now), found: None }
     }
 
-    /// Checks the logins if that is due or damage is `suspected`, and returns what they lack.
+    /// Tests the logins if a check is due or damage is `suspected`, and returns the missing configuration.
     pub(super) async fn check(
         &mut self,
         leader: &ServerClients,

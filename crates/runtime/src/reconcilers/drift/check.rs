@@ -14,7 +14,7 @@ const CHECK_INTERVAL: SignedDuration = SignedDuration::from_secs(60);
 /// The number of paths that a message names.
 const NAMED: usize = 5;
 
-/// The requests of a check.
+/// The server operations that a drift check needs.
 #[async_trait]
 pub(super) trait Inspector: Send + Sync {
     /// Reads the marker that every apply updates; `None` if the cluster has no settings.
@@ -23,7 +23,7 @@ pub(super) trait Inspector: Send + Sync {
     /// Returns the items that differ from what was last applied.
     async fn find(&self) -> Result<Vec<Address>, Failure>;
 
-    /// Writes those items again.
+    /// Reverts the drifted items to their last applied values.
     async fn revert(&self) -> Result<(), Failure>;
 }
 
@@ -31,7 +31,7 @@ pub(super) trait Inspector: Send + Sync {
 #[derive(Debug, Clone)]
 pub(super) struct Check {
     at: Timestamp,
-    /// The marker afterwards.
+    /// The settings marker after the check.
     marker: Marker,
     pub(super) verdict: Verdict,
 }
@@ -40,7 +40,7 @@ pub(super) struct Check {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Verdict {
     InSync,
-    /// In sync since these items were reverted.
+    /// These items were reverted at this time, and the settings are now in sync.
     Reverted(Vec<Address>, Timestamp),
     Drifted(Vec<Address>),
     /// These items cannot be reverted, for this reason.

@@ -24,7 +24,7 @@ use crate::reconcilers::Ports;
 use crate::settings::{ServerApi, file_secret};
 use crate::system::SystemClock;
 
-/// How long a login may take.
+/// The login timeout.
 const LOGIN: Duration = Duration::from_secs(5);
 
 /// The target's access to `spec.settingsSecrets`.
@@ -51,7 +51,7 @@ impl SecretReader for watch::Receiver<Cluster> {
 /// Runs `work` with a new administrator token, which is revoked afterwards. `client` presents that certificate.
 ///
 /// # Errors
-/// Those of the login and of `work`.
+/// Fails if the login or `work` fails.
 pub async fn as_administrator<T, F>(
     client: Arc<Client>,
     work: impl FnOnce(ServerApi) -> F,
@@ -67,7 +67,7 @@ where
 /// A read-only token. It is reused, because creating one is a write.
 struct Reader {
     token: Secret,
-    /// When to replace it.
+    /// The time at which the token must be replaced.
     until: Instant,
     has_worked: bool,
 }
@@ -95,7 +95,7 @@ impl Leader {
         self.ports.observed.borrow().as_ref().and_then(Observed::leader).cloned()
     }
 
-    /// Returns whether checks are not this process's job. A pod starts the reconciler even if it is not wanted.
+    /// Returns whether this process must skip drift checks. A pod starts the reconciler even when it is disabled.
     pub(super) fn is_elsewhere(&self) -> bool {
         let Ports { cluster, server, .. } = &self.ports;
         !(DRIFT.wanted)(cluster) || server.is_some() && *server != self.name()

@@ -31,7 +31,7 @@ impl From<CallError> for PluginError {
     }
 }
 
-/// A plugin that does not work.
+/// A plugin failure.
 pub(super) struct Refusal {
     pub(super) file: String,
     pub(super) why: String,
@@ -42,7 +42,7 @@ pub(super) struct Refusal {
 /// Reads the leader's catalog and mounts.
 ///
 /// # Errors
-/// [`PluginError`]
+/// Fails if a request to the leader fails, or a namespace is sealed or locked.
 pub async fn observe(leader: Authorised<'_>) -> Result<Seen, PluginError> {
     let mounts = leader.every_mount().await.map_err(PluginError::Mounts)?;
     Ok(Seen { registered: leader.plugins().await?, mounts })

@@ -17,7 +17,7 @@ use crate::arguments::Common;
 use crate::command::certificates::rows;
 use crate::output;
 
-/// The cluster of a state directory.
+/// A local cluster whose CA is being rotated.
 struct Here<'a> {
     known: LocalState,
     control: Control,
@@ -55,7 +55,7 @@ impl Replacing for Here<'_> {
         Ok((now, old.unwrap_or_default()))
     }
 
-    /// Vaultyard restarts itself after each step, so that all its parts trust the same CAs.
+    /// Requests a step. Vaultyard then restarts itself, so that all its components trust the same CAs.
     async fn ask(&self, step: &Asked) -> Result<(), Failure> {
         if self.lock.is_some() {
             return local::rotation::advance(&self.known, step);

@@ -9,12 +9,12 @@ use vaultyard_pipeline::Since;
 
 use super::{Git, output};
 
-/// The fields of a commit: hash, date, parents, and its authors as written, after `.mailmap` and in trailers.
+/// The `git log` format: hash, date, parents, raw author, author after `.mailmap`, and co-author trailers.
 const FIELDS: &str = "--format=%H%x00%ct%x00%P%x00%an <%ae>%x00%aN <%aE>%x00\
                       %(trailers:key=Co-authored-by,valueonly,unfold,separator=%x00)";
 
 impl Git {
-    /// Returns the authors of the commits since then, and whether this clone has all of those commits.
+    /// Returns the authors of the commits after `since`, and whether this clone has all of those commits.
     pub(super) fn read_authors(&self, since: Option<&Since>) -> (BTreeSet<String>, bool) {
         let base = since.and_then(|since| since.commit.as_deref());
         let is_usable = |id: &&str| {

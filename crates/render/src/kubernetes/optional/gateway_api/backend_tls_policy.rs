@@ -12,7 +12,7 @@ use crate::kubernetes::optional::{Resource, resource};
 pub(in crate::kubernetes::optional) const RESOURCE: Resource =
     resource(VERSION, "BackendTLSPolicy", "backendtlspolicies");
 
-/// The CA certificate is in a ConfigMap, because Gateways are not required to read one from a Secret.
+/// Returns the policy. It refers to the CA certificate in a ConfigMap, because Gateways need not support Secrets.
 pub(super) fn backend_tls_policy(cluster: &Cluster, names: &Names) -> Object {
     let spec = json!({
         "targetRefs": [{

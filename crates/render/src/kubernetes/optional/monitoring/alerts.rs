@@ -13,7 +13,7 @@ const LIFE_LEFT: u64 = 6;
 /// The number of intervals without a snapshot before the alert fires, which allows for one failure and a retry.
 const INTERVALS: u64 = 2;
 
-/// One alert.
+/// An alerting rule.
 struct Alert {
     name: &'static str,
     expression: String,
