@@ -80,7 +80,7 @@ spec:
     as: team
     policies:
       $(team)-app:
-        secret/$(team)/*: read         # a word: a KV path as `bao kv` spells it; data/ and metadata/ are added
+        secret/$(team)/*: read         # shorthand: a KV path as `bao kv` spells it; data/ and metadata/ are added
         transit/encrypt/$(team): [update]
         transit/decrypt/$(team): [update]
         pki/issue/$(team): [update]

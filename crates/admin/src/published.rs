@@ -70,7 +70,7 @@ async fn until_true(
     progress: &Progress,
 ) -> Result<(), String> {
     let began = Instant::now();
-    let (mut last, mut since) = (String::new(), began);
+    let (mut last, mut changed, mut refused) = (String::new(), began, None);
     while !rows.is_empty() {
         let (blocked, is_refused) = match status().await {
             Ok(status) => match blocker(rows, &status) {
@@ -81,10 +81,14 @@ async fn until_true(
         };
         if blocked != last {
             progress.waiting(&blocked);
-            (last, since) = (blocked, Instant::now());
+            (last, changed) = (blocked, Instant::now());
         }
-        let limit = if is_refused { limits.refused } else { limits.stalled };
-        if since.elapsed() >= limit || began.elapsed() >= limits.total {
+        // Another failed attempt changes the message, but is no progress.
+        refused = is_refused.then(|| refused.unwrap_or_else(Instant::now));
+        if began.elapsed() >= limits.total
+            || changed.elapsed() >= limits.stalled
+            || refused.is_some_and(|since| since.elapsed() >= limits.refused)
+        {
             return Err(last);
         }
         sleep(POLL_INTERVAL).await;
@@ -154,5 +158,6 @@ mod tests {
             let ended = wait(|_| (reason, "the Secret is missing".to_owned())).await;
             assert_eq!(ended, (seconds, blocked.clone()));
         }
+        assert_eq!(wait(|second| ("Refused", format!("attempt {second}"))).await.0, 10);
     }
 }

@@ -43,7 +43,7 @@ pub struct Report {
     /// The server's Raft state.
     pub raft: Option<RaftReport>,
     /// Whether the leader has contacted it since it was unsealed. Older unsealers omit this.
-    #[serde(default = "told_by_nobody")]
+    #[serde(default = "when_unreported")]
     pub reached: bool,
     /// The free space on its volume, in bytes.
     pub free_bytes: Option<u64>,
@@ -74,7 +74,7 @@ pub struct Report {
     pub probe: ProbeReport,
 }
 
-fn told_by_nobody() -> bool {
+fn when_unreported() -> bool {
     true
 }
 

@@ -163,7 +163,9 @@ impl KeyEncryption for AwsKms {
         };
         let decrypted: Decrypted = self.ask("Decrypt", &act, &request).await?;
         if decrypted.key_id != key.key_id {
-            return Err(self.service.odd(&act, &format!("it used a different key, {}", decrypted.key_id)));
+            return Err(self
+                .service
+                .odd(&act, &format!("it used a different key, {}", decrypted.key_id)));
         }
         STANDARD
             .decode(&*decrypted.plaintext.0)

@@ -29,7 +29,7 @@ pub struct Leaf {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ensured {
     /// The existing leaf is up to date.
-    Kept,
+    Unchanged,
     /// A new leaf was issued, and its server must reload it.
     Issued(Reason),
 }
@@ -134,7 +134,7 @@ pub(crate) fn keep(
             let same = authority.issued(&pair.chain, wanted.usage);
             let issuer = Issuer { same, not_after: authority.not_after(wanted.usage) };
             match renew::reason(&leaf, wanted, issuer, now) {
-                None => return Ok((leaf, Ensured::Kept)),
+                None => return Ok((leaf, Ensured::Unchanged)),
                 Some(reason) => reason,
             }
         }

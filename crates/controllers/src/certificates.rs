@@ -33,7 +33,7 @@ use vaultyard_target_kubernetes::{Api, Reference};
 use self::needed::{for_identities, for_proxies, for_servers};
 use super::declared::{self, Changes, Followed};
 use super::leader_election::{self, Context};
-use super::{instance, proxy, standing, trust};
+use super::{instance, membership, proxy, trust};
 use crate::error::ControllerError;
 use crate::public::PublicReconcilers;
 
@@ -78,7 +78,7 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
         let (next, refusal) = match (&followed.document, &followed.refused) {
             (Some(document), _) => {
                 // A server that is about to be removed needs its certificate until then.
-                let servers = standing::largest(now.as_ref(), &document.cluster);
+                let servers = membership::largest(now.as_ref(), &document.cluster);
                 let cluster = document.cluster.with_replicas(servers);
                 let asked = asked(now.as_ref());
                 let account = public.account.borrow_and_update().clone();

@@ -28,7 +28,7 @@ use vaultyard_target_kubernetes::event::Recorder;
 
 use super::declared::{self, Changes, Followed};
 use super::leader_election::{self, Context};
-use super::{pod, protection, standing};
+use super::{membership, pod, protection};
 
 /// The field manager of this controller.
 pub const MANAGER: &str = "vaultyard-cluster-controller";
@@ -60,10 +60,10 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
         let mut scale_inputs = None;
         if let (Some(now), Some(Document { cluster, .. })) = (&mut now, &followed.document) {
             let Context { api, names, .. } = context;
-            let settled = standing::settle(api, names, &object, now, cluster, MANAGER).await;
+            let settled = membership::settle(api, names, &object, now, cluster, MANAGER).await;
             let servers = settled.map_err(failed)?;
             set_current_replicas(now, servers);
-            let runs = servers + u8::from(standing::coming(now, cluster).is_some());
+            let runs = servers + u8::from(membership::coming(now, cluster).is_some());
             scale_inputs = Some((VaultCluster::new(now).generation, servers, runs));
         }
         let membership = Membership::after(before.as_ref(), scale_inputs.as_ref());

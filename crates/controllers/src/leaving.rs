@@ -27,9 +27,9 @@ use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::{identities, system};
 use vaultyard_target_kubernetes::pod::{Paths, watch_server};
 
+use super::membership::{self, Role};
 use super::mounted::Mounted;
 use super::pod::ServerPod;
-use super::standing::{self, Role};
 use super::{probes, sites};
 use crate::error::ControllerError;
 
@@ -123,7 +123,7 @@ pub(crate) struct DepartureReconciler {
 impl DepartureReconciler {
     /// Returns the leaving member, if this unsealer is responsible for removing it.
     fn leaving(&self) -> Option<ServerName> {
-        let leaving = standing::leaving(&self.declared.borrow(), &self.names)?;
+        let leaving = membership::leaving(&self.declared.borrow(), &self.names)?;
         let seen = self.observed.borrow();
         let seen = seen.as_ref()?;
         let is_member = seen.peers.as_ref()?.iter().any(|peer| peer.server == leaving);
@@ -136,7 +136,7 @@ impl DepartureReconciler {
 impl Reconciler for DepartureReconciler {
     async fn reconcile(&mut self, _: Timestamp) -> ReconcileOutcome {
         let Some(leaving) = self.leaving() else {
-            let leaves = standing::leaving(&self.declared.borrow(), &self.names).is_some();
+            let leaves = membership::leaving(&self.declared.borrow(), &self.names).is_some();
             let next = if leaves { PAUSE } else { IDLE_INTERVAL };
             return ReconcileOutcome { did: None, waiting: None, next };
         };

@@ -54,6 +54,7 @@ use super::configuring::PodConfiguration;
 use super::delivery::DeliveryReconciler;
 use super::leader_access::LeaderAccess;
 use super::leaving::{self, DepartureReconciler};
+use super::membership::{self, Part, Role};
 use super::mounted::Mounted;
 use super::operating::OperationReconciler;
 use super::own_logins::OwnLogins;
@@ -64,7 +65,6 @@ use super::restore_tests::RestoreTests;
 use super::reviewer::Reviewer;
 use super::settings::{self, PodApplier, PodSecrets, SettingsReconciler};
 use super::snapshots::SnapshotReconciler;
-use super::standing::{self, Part, Role};
 use super::throw_away::{self, ThrowAwayServer};
 use super::trusted::{self, Trusted};
 use super::unsealer_api::{Begun, UnsealerApi};
@@ -119,7 +119,7 @@ pub async fn run() -> Result<(), Failure> {
     let work = async {
         let target_ports = PodPorts::lay(pod.clone(), api, &unsealer_api).await?;
         // Wait for the other pods only in a new cluster.
-        if standing::is_new(&declared.borrow()) {
+        if membership::is_new(&declared.borrow()) {
             let others = pod.cluster.wanted().into_iter().filter(|server| *server != pod.server);
             named::all(&target_ports.api, &pod.names, others).await;
         }

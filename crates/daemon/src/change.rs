@@ -123,7 +123,7 @@ impl Changer {
             Layout::for_servers(new, servers.max(server_count), first).map_err(bad_input)?;
         let coming: Vec<_> = layout.servers.iter().skip(server_count.into()).collect();
         let taken = coming.iter().flat_map(|place| addresses::check_place(place)).collect();
-        prepare::refuse(taken, Addresses::Kept)?;
+        prepare::refuse(taken, Addresses::Fixed)?;
         Ok(coming.into_iter().map(|place| place.name.clone()).collect())
     }
 }

@@ -157,7 +157,7 @@ pub async fn prepare(
         state.remove_server(&server).map_err(failed)?;
         progress.done(format!("deleted the remaining data of the removed server {server}"));
     }
-    let addresses = if kept.is_some() { Addresses::Kept } else { Addresses::Open };
+    let addresses = if kept.is_some() { Addresses::Fixed } else { Addresses::Open };
     refuse_still_taken(&layout, &handover.addresses(cluster, &layout), addresses).await?;
     let program = match found {
         Program::Here(path) => path,
@@ -266,7 +266,7 @@ pub enum Addresses {
     /// The cluster is new, so its addresses can change.
     Open,
     /// It has run before, so its addresses are fixed.
-    Kept,
+    Fixed,
 }
 
 /// Fails with one message that lists all unavailable addresses, if there are any.
@@ -275,7 +275,7 @@ pub fn refuse(taken: Vec<Unavailable>, addresses: Addresses) -> Result<(), Failu
         return Ok(());
     }
     let lines: Vec<String> = taken.iter().map(ToString::to_string).collect();
-    let kept = matches!(addresses, Addresses::Kept);
+    let kept = matches!(addresses, Addresses::Fixed);
     Err(failed(DaemonError::AddressesTaken { taken: lines.join("\n       "), kept }))
 }
 

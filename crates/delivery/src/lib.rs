@@ -4,10 +4,10 @@
 pub mod approval;
 pub mod approvers;
 pub mod canonical;
-pub mod course;
 pub mod difference;
 pub mod identity;
 pub mod log;
+pub mod next_steps;
 pub mod protection;
 pub mod release;
 pub mod source;

@@ -68,7 +68,8 @@ impl FakeCloudDns {
 }
 
 fn answer(request: &Request<Bytes>, state: &mut State) -> HttpResponse {
-    let path = request.uri().path().strip_prefix(&state.zones_path);
+    let path = request.uri().path().replace("%2D", "-");
+    let path = path.strip_prefix(&state.zones_path);
     let query = request.uri().query().unwrap_or_default();
     let parameter = |name: &str| {
         let found = query.split('&').find_map(|it| it.strip_prefix(name)?.strip_prefix('='));

@@ -148,7 +148,9 @@ impl KeyEncryption for GoogleKms {
             return Err(self.service.damaged(&act));
         }
         if !is_version_of(&self.key, &encrypted.name) {
-            return Err(self.service.odd(&act, &format!("it used a different key, {}", encrypted.name)));
+            return Err(self
+                .service
+                .odd(&act, &format!("it used a different key, {}", encrypted.name)));
         }
         Ok(WrappedKey { key_id: encrypted.name, bytes })
     }

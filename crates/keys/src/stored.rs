@@ -97,9 +97,7 @@ pub enum LoadError {
         error: KeyStorageError,
     },
     /// It is unknown which keys are valid.
-    #[error(
-        "{store} holds keys of an unfinished rekey; run `vaultyard keys rekey` to complete it"
-    )]
+    #[error("{store} holds keys of an unfinished rekey; run `vaultyard keys rekey` to complete it")]
     Unsettled {
         /// A description of the key store.
         store: String,

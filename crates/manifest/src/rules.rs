@@ -136,7 +136,7 @@ pub enum Rule {
         "Vault {version} is not supported yet: it requires a token to generate a root token from the shares, unless \
          enable_unauthenticated_access lifts that on every listener"
     )]
-    NoWayBackIn {
+    NoLoginRecovery {
         /// `spec.servers.version`
         version: String,
     },
@@ -347,7 +347,7 @@ impl Rules<'_, '_> {
             return;
         };
         if matches!(servers.software, Software::Vault) && declared >= since {
-            let rule = Rule::NoWayBackIn { version: declared.to_string() };
+            let rule = Rule::NoLoginRecovery { version: declared.to_string() };
             self.broken(rule, &[version, "spec.servers.software"], "use a version before 2.0");
         }
     }

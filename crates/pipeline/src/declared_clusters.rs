@@ -27,7 +27,7 @@ impl DeclaredClusters {
     ///
     /// # Errors
     /// There is no such environment, or a document is missing or invalid.
-    pub fn of_environment(file: &Path, pipeline: &Pipeline, name: &str) -> Result<Self, Failure> {
+    pub fn for_environment(file: &Path, pipeline: &Pipeline, name: &str) -> Result<Self, Failure> {
         let find = |name: &str| {
             pipeline.environments.iter().find(|it| it.name.as_str() == name).ok_or_else(|| {
                 let all = Vec::from_iter(pipeline.environments.iter().map(|it| it.name.as_str()));
@@ -46,7 +46,7 @@ impl DeclaredClusters {
     ///
     /// # Errors
     /// A document is missing or invalid, or two clusters have the same namespace.
-    pub fn of_all(
+    pub fn for_pipeline(
         file: &Path,
         pipeline: &Pipeline,
         environments: &[&Environment],

@@ -1,7 +1,7 @@
 //! Advances a release through the pipeline as far as it is allowed to.
 
-use vaultyard_delivery::course::{Next, Stage, Why, first_step};
 use vaultyard_delivery::log::Event;
+use vaultyard_delivery::next_steps::{Next, Stage, Why, first_step};
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::images::gate::Inventories;
 

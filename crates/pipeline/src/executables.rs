@@ -21,7 +21,7 @@ type Digests = BTreeMap<String, Digest>;
 
 /// Returns the digests of a local cluster's server binary and PKCS#11 library. A missing file is left out: only the
 /// machine that runs the cluster needs it.
-pub(crate) fn of_servers(cluster: &Cluster) -> Digests {
+pub(crate) fn for_servers(cluster: &Cluster) -> Digests {
     let library = match cluster.asked_seal() {
         Some(Seal::Pkcs11(seal)) => Some(&seal.library),
         _ => None,
@@ -31,7 +31,10 @@ pub(crate) fn of_servers(cluster: &Cluster) -> Digests {
 }
 
 /// Returns the digests of the scripts in `directory` that these checks run, directly or through an interpreter.
-pub(crate) fn of_checks(verification: &Verification, directory: &Path) -> Result<Digests, Failure> {
+pub(crate) fn for_checks(
+    verification: &Verification,
+    directory: &Path,
+) -> Result<Digests, Failure> {
     let is_relative = |word: &String| Path::new(word).is_relative();
     let scripts = verification.checks.iter().filter_map(|check| match &check.probe {
         Probe::Command(words)

@@ -100,7 +100,7 @@ impl PipelineFiles {
             all_would_run(&pipeline, checks.clone())?;
             for Environment { name, rehearsal, .. } in &pipeline.environments {
                 let own = checks.clone().for_environment(name, rehearsal.as_ref().map(|it| &it.of));
-                scripts.extend(executables::of_checks(&own, &beside(file, Path::new("")))?);
+                scripts.extend(executables::for_checks(&own, &beside(file, Path::new("")))?);
             }
         }
         let overlays = permanent().filter_map(|it| it.overlay.as_deref());
@@ -139,7 +139,7 @@ fn content(
     let (document, cluster) = merged(file, pipeline, environment, target)?;
     let base = beside(file, &pipeline.base);
     let files = match target {
-        Target::Local => executables::of_servers(&cluster),
+        Target::Local => executables::for_servers(&cluster),
         Target::Kubernetes => BTreeMap::new(),
     };
     let approvals = environment.approvals.as_ref();

@@ -6,9 +6,9 @@ use serde_json::Value;
 use tokio::time::{Instant, sleep};
 use vaultyard_admin::{Activity, Observation};
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::course::Health;
 use vaultyard_delivery::difference::differences;
 use vaultyard_delivery::log::{EnvironmentState, Event, Step};
+use vaultyard_delivery::next_steps::Health;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, Kind};
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use vaultyard_delivery::course::{Next, Stage};
+use vaultyard_delivery::next_steps::{Next, Stage};
 use vaultyard_durable as durable;
 use vaultyard_runtime::failure::{Failure, cannot};
 

@@ -1,8 +1,8 @@
 //! The steps of a delivery. Each is logged before and after it runs.
 
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::course::{Next, Stage};
 use vaultyard_delivery::log::{Approved, EnvironmentState, Event};
+use vaultyard_delivery::next_steps::{Next, Stage};
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, Kind, refused};
 use vaultyard_runtime::faults;

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use vaultyard_delivery::course::{Health, Next, Situation, Stage, Why, has_arrived, next_steps};
 use vaultyard_delivery::identity::Place;
+use vaultyard_delivery::next_steps::{
+    Health, Next, Situation, Stage, Why, has_arrived, next_steps,
+};
 use vaultyard_model::ClusterName;
 use vaultyard_plan::rollback_class::RollbackClass;
 use vaultyard_runtime::failure::Failure;

@@ -10,7 +10,7 @@ mod settings;
 use std::path::Path;
 
 use vaultyard_delivery::approval::Vote;
-use vaultyard_delivery::course::{Next, Why};
+use vaultyard_delivery::next_steps::{Next, Why};
 use vaultyard_runtime::failure::Kind;
 
 use self::fixture::Fixture;

@@ -29,7 +29,7 @@ pub(crate) enum Class {
 }
 
 impl Class {
-    pub(crate) fn of(item: &Item, mounts: &Mounts) -> Self {
+    pub(crate) fn for_item(item: &Item, mounts: &Mounts) -> Self {
         let found = mounts.find(&item.address).filter(|_| item.kind == Kind::Path);
         let Some((_, mount, rest)) = found else { return Self::Plain };
         let segments: Vec<_> = rest.split('/').collect();

@@ -97,7 +97,7 @@ impl Live {
             self.items.extend(fields.map(|fields| (item.address.clone(), fields)));
         }
         let reads =
-            separately.iter().map(|item| read_item(api, item, Class::of(item, &self.mounts)));
+            separately.iter().map(|item| read_item(api, item, Class::for_item(item, &self.mounts)));
         for (item, fields) in separately.iter().zip(concurrently(reads.collect()).await) {
             if let Some(fields) = fields.map_err(SettingsError::reading(&item.address))? {
                 self.insert(&item.address, fields);

@@ -144,7 +144,7 @@ impl Schemas {
     pub(crate) fn fields(&self, item: &Item, mounts: &Mounts) -> Fields {
         let found = mounts.find(&item.address).and_then(|(_, mount, rest)| {
             let mut fields =
-                self.get(&mount.backend)?.fields(item, Class::of(item, mounts), rest)?;
+                self.get(&mount.backend)?.fields(item, Class::for_item(item, mounts), rest)?;
             defaults::correct(&mount.backend, rest, &mut fields);
             Some(fields)
         });

@@ -52,7 +52,7 @@ impl Traefik {
         traefik.arg(format!("--entrypoints.web.address={address}:80"));
         traefik.arg(format!("--entrypoints.websecure.address={address}:443"));
         traefik.arg(format!("--providers.kubernetesingress.ingressendpoint.ip={address}"));
-        traefik.arg("--providers.kubernetescrd").stdin(Stdio::null());
+        traefik.arg("--providers.kubernetescrd").stdin(Stdio::null()).stdout(Stdio::null());
         let process = traefik.spawn().expect("Traefik is missing: `make soak` fetches it");
         Self { address, process }
     }

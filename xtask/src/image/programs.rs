@@ -20,7 +20,9 @@ pub(crate) fn vaultyard(with_faults: bool) -> Result<PathBuf, String> {
     build.args(["--message-format", "json-render-diagnostics"]);
     // These flags apply only to the final link. Libraries, build scripts and procedural macros are shared with other
     // builds.
-    build.args(["--", "-C", "target-feature=+crt-static", "-C", "strip=debuginfo"]);
+    build.args(["--", "-C", "target-feature=+crt-static", "-C"]);
+    // Without symbols the test image is a third smaller, and every node verifies and unpacks it.
+    build.arg(if with_faults { "strip=symbols" } else { "strip=debuginfo" });
     // Diagnostics go to the terminal; the JSON output would not help in an error.
     let done = build.stderr(Stdio::inherit()).output();
     let done = done.map_err(|error| format!("cannot start cargo: {error}"))?;

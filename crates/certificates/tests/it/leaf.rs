@@ -13,7 +13,7 @@ fn a_leaf_is_issued_once_and_kept() {
     let (first, ensured) = scene.ensure("vault-0", &wanted(Usage::Server));
     assert_eq!(ensured, Ensured::Issued(Reason::Missing));
     let (second, ensured) = scene.ensure("vault-0", &wanted(Usage::Server));
-    assert_eq!(ensured, Ensured::Kept);
+    assert_eq!(ensured, Ensured::Unchanged);
     assert_eq!(first, second);
     assert_eq!(Leaf::load(&scene.path("vault-0")).unwrap(), first);
     assert_eq!(first.certificate.usages, ["serverAuth"]);
@@ -28,7 +28,7 @@ fn a_duplicate_host_name_does_not_cause_a_reissue() {
     wanted.dns_names.extend(wanted.dns_names.clone());
     wanted.addresses.extend(wanted.addresses.clone());
     scene.ensure("vault-0", &wanted);
-    assert_eq!(scene.ensure("vault-0", &wanted).1, Ensured::Kept);
+    assert_eq!(scene.ensure("vault-0", &wanted).1, Ensured::Unchanged);
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn a_leaf_is_renewed_at_two_thirds_of_its_lifetime_with_a_new_serial_and_key() {
     let scene = Scene::new();
     let (old, _) = scene.ensure("vault-0", &wanted(Usage::Server));
     let ensure_after = |days| scene.ensure_at("vault-0", &wanted(Usage::Server), scene.after(days));
-    assert_eq!(ensure_after(19).unwrap().1, Ensured::Kept);
+    assert_eq!(ensure_after(19).unwrap().1, Ensured::Unchanged);
     let key = fs::read(old.key_file()).unwrap();
     let (new, ensured) = ensure_after(20).unwrap();
     assert_eq!(ensured, Ensured::Issued(Reason::Age));

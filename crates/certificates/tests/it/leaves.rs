@@ -50,7 +50,7 @@ fn leaves_are_issued_once_and_then_nothing_changes() {
     assert_eq!(data.keys().collect::<Vec<_>>(), ["a.crt", "a.key", "b.crt", "b.key", "ca.crt"]);
     let second = run(&scene, data.clone(), &content, scene.now);
     assert!(!second.entries.changed());
-    assert_eq!(reasons(&second), [("a", Ensured::Kept), ("b", Ensured::Kept)]);
+    assert_eq!(reasons(&second), [("a", Ensured::Unchanged), ("b", Ensured::Unchanged)]);
     assert_eq!(second.next, first.next);
     assert!(second.entries.into_data() == data);
 }
@@ -63,7 +63,10 @@ fn only_the_outdated_leaf_is_reissued() {
     let before = data.clone();
     data.insert("b.key".to_owned(), data["a.key"].clone());
     let done = run(&scene, data, &content, scene.now);
-    assert_eq!(reasons(&done), [("a", Ensured::Kept), ("b", Ensured::Issued(Reason::Damaged))]);
+    assert_eq!(
+        reasons(&done),
+        [("a", Ensured::Unchanged), ("b", Ensured::Issued(Reason::Damaged))]
+    );
     let after = done.entries.into_data();
     for name in ["a.crt", "a.key", "ca.crt"] {
         assert!(after[name] == before[name], "{name}");
@@ -81,7 +84,7 @@ fn unwanted_entries_are_dropped_and_a_wrong_root_is_corrected() {
     let one = content(&scene, &["a"]);
     let done = run(&scene, data, &one, scene.now);
     assert!(done.entries.changed());
-    assert_eq!(reasons(&done), [("a", Ensured::Kept)]);
+    assert_eq!(reasons(&done), [("a", Ensured::Unchanged)]);
     let data = done.entries.into_data();
     assert_eq!(data.keys().collect::<Vec<_>>(), ["a.crt", "a.key", "ca.crt"]);
     assert_eq!(data["ca.crt"].as_slice(), one.authorities["ca.crt"].as_bytes());
@@ -99,7 +102,10 @@ fn the_earliest_due_leaf_sets_the_renewal_time() {
     let early = run(&scene, data.clone(), &content, next - SignedDuration::from_secs(1));
     assert!(!early.entries.changed());
     let due = run(&scene, data, &content, next);
-    assert_eq!(reasons(&due), [("long", Ensured::Kept), ("short", Ensured::Issued(Reason::Age))]);
+    assert_eq!(
+        reasons(&due),
+        [("long", Ensured::Unchanged), ("short", Ensured::Issued(Reason::Age))]
+    );
     assert!(due.next > Some(next));
 }
 

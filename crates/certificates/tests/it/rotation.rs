@@ -92,7 +92,7 @@ fn both_cas_are_trusted_until_the_old_one_is_withdrawn() {
     let question = asked(&scene, Step::Begin);
     assert!(go(&scene, &mut folder(&scene), &question));
     assert_eq!(believed(&scene.authority()), [2, 2]);
-    assert_eq!(scene.ensure("server", &wanted(Usage::Server)), (first.clone(), Ensured::Kept));
+    assert_eq!(scene.ensure("server", &wanted(Usage::Server)), (first.clone(), Ensured::Unchanged));
 
     for step in [Step::Sign, Step::Sign] {
         assert!(go(&scene, &mut folder(&scene), &Asked { step, ..question.clone() }));

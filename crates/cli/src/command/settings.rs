@@ -104,7 +104,7 @@ async fn load(
          otherwise pass --file FILE"
     };
     let none = Failure::text(Kind::BadInput, "cannot find any settings").hint(hint);
-    Ok((included::of(common, file, &cluster).await?.ok_or(none)?, Some(cluster)))
+    Ok((included::for_cluster(common, file, &cluster).await?.ok_or(none)?, Some(cluster)))
 }
 
 async fn show_plan(

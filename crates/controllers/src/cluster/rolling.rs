@@ -31,7 +31,7 @@ use super::{MANAGER, Membership, status};
 use crate::declared::wants_snapshot;
 use crate::leader_election::Context;
 use crate::leaving::LEFT;
-use crate::{rollback, standing, version_change};
+use crate::{membership, rollback, version_change};
 
 /// One observation of the server pods.
 #[derive(Debug, Clone, PartialEq)]
@@ -80,7 +80,11 @@ pub(super) fn begin(
         names: context.names.clone(),
         software: cluster.servers.software,
         version: cluster.servers.version.clone(),
-        servers: cluster.wanted().into_iter().chain(standing::coming(declared, cluster)).collect(),
+        servers: cluster
+            .wanted()
+            .into_iter()
+            .chain(membership::coming(declared, cluster))
+            .collect(),
         current_replicas: membership.servers,
         comes: membership.runs > membership.servers,
         generation: view.generation.unwrap_or_default(),

@@ -35,7 +35,7 @@ pub(super) enum Failure {
     )]
     NoAdminLogin(CallError),
     #[error("cannot generate a root token from the stored shares: {0}")]
-    WayBack(#[from] GenerateRootError),
+    GenerateRoot(#[from] GenerateRootError),
     #[error(
         "cannot write to {path}: {why}. If that mount was replaced or reconfigured, move it away with \
          `bao {command} move {path} {}-old/`, and run the command again; `vaultyard keys generate-root` gives you a token",

@@ -45,17 +45,17 @@ pub fn collect(
             let collector =
                 &mut Collector::new(&mut all, cluster, pipeline.is_none() && is_original);
             network::load_balancer(collector);
-            buckets::of_cluster(collector, &shared);
-            keys::of_cluster(collector);
+            buckets::for_cluster(collector, &shared);
+            keys::for_cluster(collector);
             network::dns(collector);
-            images::of_cluster(collector, pipeline.and_then(|it| it.images.as_ref()));
+            images::for_cluster(collector, pipeline.and_then(|it| it.images.as_ref()));
         }
         if !rehearsals.is_empty() {
             buckets::for_rehearsals(&mut all, &cluster.keys.store, &shared);
         }
     }
     if let Some(store) = store {
-        buckets::of_pipeline(&mut all, store, &shared);
+        buckets::for_pipeline(&mut all, store, &shared);
     }
     if !with_gke && all.members().any(Member::is_workload) {
         all.enable(Project::Gke, "container");

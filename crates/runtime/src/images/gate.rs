@@ -105,7 +105,7 @@ impl<'a> Gate<'a> {
         store: &Store,
         origin: &Store,
     ) -> Result<Verdict, Failure> {
-        self.judge_by(Deadline::of(self.policy), listed, store, origin).await
+        self.judge_by(Deadline::for_policy(self.policy), listed, store, origin).await
     }
 
     async fn judge_by(

@@ -48,7 +48,7 @@ pub(super) struct Deadline {
 
 impl Deadline {
     /// Returns the deadline at which the policy's scan timeout elapses, starting now.
-    pub(super) fn of(policy: &ImagePolicy) -> Self {
+    pub(super) fn for_policy(policy: &ImagePolicy) -> Self {
         let (now, timeout) = (Instant::now(), policy.scan_timeout);
         let start = match policy.incomplete_scan {
             IncompleteScan::Warn => timeout.min(START),

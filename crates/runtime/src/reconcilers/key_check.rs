@@ -21,8 +21,8 @@ use crate::system::SystemRandom;
 
 /// The check intervals while healthy and while failing. A check costs four API server requests, or three store
 /// requests and two possibly billed KMS requests.
-const EVERY: SignedDuration = SignedDuration::from_secs(600);
-const AGAIN: SignedDuration = SignedDuration::from_secs(5);
+const CHECK_INTERVAL: SignedDuration = SignedDuration::from_secs(600);
+const RETRY_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 /// The interval between polls for a due check.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The timeout of one check.
@@ -40,11 +40,11 @@ struct Parts {
 /// The reconciler that checks the stored keys.
 pub(super) struct KeyCheck {
     parts: Parts,
-    looked: Option<Timestamp>,
+    checked_at: Option<Timestamp>,
     /// The header of the keys; `None` until they are loaded.
     keys: Option<Header>,
     /// Why a restarted server would stay sealed.
-    lacks: Option<String>,
+    problem: Option<String>,
 }
 
 pub(super) fn build(ports: &Ports) -> (KeyCheck, watch::Receiver<()>) {
@@ -54,18 +54,18 @@ pub(super) fn build(ports: &Ports) -> (KeyCheck, watch::Receiver<()>) {
 
 impl KeyCheck {
     fn new(parts: Parts) -> Self {
-        Self { parts, looked: None, keys: None, lacks: None }
+        Self { parts, checked_at: None, keys: None, problem: None }
     }
 
     fn is_due(&self, now: Timestamp) -> bool {
-        let pause = if self.lacks.is_some() { AGAIN } else { EVERY };
-        self.looked.is_none_or(|looked| now.duration_since(looked).abs() >= pause)
+        let pause = if self.problem.is_some() { RETRY_INTERVAL } else { CHECK_INTERVAL };
+        self.checked_at.is_none_or(|checked_at| now.duration_since(checked_at).abs() >= pause)
     }
 
     /// Returns a permanent problem with the keys. A temporary store or KMS outage does not count.
-    async fn look(&mut self) -> Option<String> {
+    async fn check(&mut self) -> Option<String> {
         let Self { parts: Parts { cluster, store, encryption, .. }, keys, .. } = self;
-        let look = async {
+        let check = async {
             let loaded = match keys.as_ref() {
                 Some(known) => stored::load_again(cluster, known, &**store, &**encryption).await,
                 None => stored::load(cluster, &**store, &**encryption).await,
@@ -78,7 +78,7 @@ impl KeyCheck {
             let probed = probe::encryption(&**encryption, &SystemRandom).await.err()?;
             (!probed.is_retryable()).then(|| probed.to_string())
         };
-        timeout(DEADLINE, look).await.unwrap_or_default()
+        timeout(DEADLINE, check).await.unwrap_or_default()
     }
 }
 
@@ -88,23 +88,25 @@ impl Reconciler for KeyCheck {
         let leader = self.parts.observed.borrow().as_ref().and_then(Observed::leader).cloned();
         let mine = |leader| self.parts.server.as_ref().is_none_or(|server| *server == leader);
         if !leader.is_some_and(mine) {
-            (self.looked, self.keys, self.lacks) = (None, None, None);
+            (self.checked_at, self.keys, self.problem) = (None, None, None);
         } else if self.is_due(now) {
-            let lacks = self.look().await;
-            if let Some(lacks) = lacks.as_ref().filter(|_| lacks != self.lacks) {
-                warn!("cannot use the stored keys: {lacks}");
+            let problem = self.check().await;
+            if let Some(problem) = problem.as_ref().filter(|_| problem != self.problem) {
+                warn!("cannot use the stored keys: {problem}");
             }
-            (self.looked, self.lacks) = (Some(now), lacks);
+            (self.checked_at, self.problem) = (Some(now), problem);
         }
-        let waiting =
-            self.lacks.as_ref().map(|lacks| Waiting { reason: sentence(lacks), stuck: false });
+        let waiting = self
+            .problem
+            .as_ref()
+            .map(|problem| Waiting { reason: describe(problem), stuck: false });
         ReconcileOutcome { did: None, waiting, next: POLL_INTERVAL }
     }
 }
 
-fn sentence(lacks: &str) -> String {
+fn describe(problem: &str) -> String {
     format!(
-        "cannot use the stored keys: {lacks}. Running servers continue, but a restarted server stays sealed, so restart nothing until the keys are restored"
+        "cannot use the stored keys: {problem}. Running servers continue, but a restarted server stays sealed, so restart nothing until the keys are restored"
     )
 }
 
@@ -162,11 +164,11 @@ mod tests {
         });
         assert_eq!(reconciler.reconcile(at(1)).await.waiting, None, "there is no leader");
         see.send_replace(Some(led_by(0)));
-        assert_eq!(reconciler.reconcile(at(2)).await.waiting, None, "another looks");
+        assert_eq!(reconciler.reconcile(at(2)).await.waiting, None, "another server checks");
         see.send_replace(Some(led_by(1)));
         let reported = reconciler.reconcile(at(3)).await.waiting.unwrap();
         assert!(reported.reason.contains("holds no keys"), "{}", reported.reason);
         assert!(reported.reason.contains("restart nothing"), "{}", reported.reason);
-        assert!(!reconciler.is_due(at(7)) && reconciler.is_due(at(8)), "looked at again soon");
+        assert!(!reconciler.is_due(at(7)) && reconciler.is_due(at(8)), "it is retried soon");
     }
 }

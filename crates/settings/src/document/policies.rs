@@ -115,7 +115,8 @@ impl<'a> Rules<'a> {
     fn add_word(&mut self, pattern: &str, word: &str, origin: &'a Origin, report: &mut Report) {
         let mount = self.mounts.mount_of(self.namespace, pattern);
         let Some((mount, version)) = mount.and_then(|it| Some((it, it.kv_version()?))) else {
-            let message = format!("{pattern} is not in a declared KV mount, so it cannot use a shorthand");
+            let message =
+                format!("{pattern} is not in a declared KV mount, so it cannot use a shorthand");
             return report.hinted(origin, message, "list the capabilities, such as [read]");
         };
         let Some(word) = WORDS.iter().find(|it| it.name == word) else {
@@ -126,7 +127,8 @@ impl<'a> Rules<'a> {
         }
         let (mount, secret) = (mount.path, mount.rest.unwrap_or_default());
         if secret.starts_with("data/") || secret.starts_with("metadata/") {
-            let message = format!("the KV shorthand for {pattern} already adds data/ and metadata/");
+            let message =
+                format!("the KV shorthand for {pattern} already adds data/ and metadata/");
             report.warn(Diagnostic::new(origin, message).hint("write the path as `bao kv` does"));
         }
         for (endpoints, names) in word.version_2 {

@@ -66,7 +66,10 @@ pub(super) fn check(removals: &BTreeMap<Address, Origin>, items: &Items, report:
             };
             report.hinted(origin, format!("{name} is both declared and removed"), hint);
         } else if lint::is_reserved(address) {
-            report.error(origin, format!("cannot remove {name}: it is required by Vaultyard or the server"));
+            report.error(
+                origin,
+                format!("cannot remove {name}: it is required by Vaultyard or the server"),
+            );
         }
     }
 }

@@ -76,7 +76,8 @@ fn policy(store: &Store, mounts: &Mounts) -> String {
             // One rule for all items of a kind keeps the policy small. Secrets and credentials are named one by one.
             (kind, Some((_, name)))
                 if kind != Kind::Path
-                    || !Class::of(item, mounts).holds_data(kind) && !name.ends_with("-id") =>
+                    || !Class::for_item(item, mounts).holds_data(kind)
+                        && !name.ends_with("-id") =>
             {
                 format!("{}+", &path[..path.len() - name.len()])
             }

@@ -18,7 +18,8 @@ pub(super) fn as_declared(receipt: &Receipt, live: &Live, store: &Store) -> Opti
             && receipt.mount.as_deref() == live.mounts.accessor_of(&item.address))
         .then(|| item.clone());
     };
-    let (mut fields, class) = (flatten(item.kind, &item.fields), Class::of(item, &live.mounts));
+    let (mut fields, class) =
+        (flatten(item.kind, &item.fields), Class::for_item(item, &live.mounts));
     for name in receipt.drifted(current, &store.key) {
         let value = current.get(&name).filter(|it| !is_sensitive(item, class, &name, it));
         fields.extend(value.map(|it| (name, live.unresolve(&item.address.namespace, it))));
@@ -37,7 +38,7 @@ pub(super) fn declarable(
     schemas: &Schemas,
     warnings: &mut Vec<String>,
 ) -> Option<Fields> {
-    let (address, class) = (&item.address, Class::of(item, &live.mounts));
+    let (address, class) = (&item.address, Class::for_item(item, &live.mounts));
     let (current, schema) = (live.items.get(address)?, schemas.fields(item, &live.mounts));
     let deprecated = schemas.deprecated(item, &live.mounts);
     let is_external = current.get("type") == Some(&json!("external"));
@@ -45,7 +46,8 @@ pub(super) fn declarable(
         && !address.path.contains("/entity_")
         && current.get("aliases").is_some_and(|it| !is_empty(it))
     {
-        warnings.push(format!("the aliases of {address} are not exported; they are left unchanged"));
+        warnings
+            .push(format!("the aliases of {address} are not exported; they are left unchanged"));
     }
     let mut fields = Fields::new();
     for (name, value) in current {

@@ -92,7 +92,10 @@ pub(crate) fn refusal(item: &Item, inventory: &Inventory<'_>) -> Option<(String,
     let is_plain = item.kind.prefix().is_empty();
     let section = SECTIONS.iter().find(|(pattern, _)| covers(pattern, path));
     if let Some((_, section)) = section.filter(|_| is_plain && path != TOKEN_TUNING) {
-        return refuse("another section manages this path", &format!("use the section `{section}`"));
+        return refuse(
+            "another section manages this path",
+            &format!("use the section `{section}`"),
+        );
     }
     if is_reserved(&item.address) {
         return refuse("it is reserved for Vaultyard or the server", "choose another name");

@@ -42,7 +42,11 @@ pub(super) fn check(item: &Item, report: &mut Report) {
         let (origin, address) = (item.origin_of(field), &item.address);
         if is_public && has_secret(value) {
             let message = format!("the field {field:?} of {address} cannot refer to a secret");
-            report.hinted(origin, message, "the server returns policies, mounts and groups unredacted");
+            report.hinted(
+                origin,
+                message,
+                "the server returns policies, mounts and groups unredacted",
+            );
         } else if let Some(name) = find_literal(field, value).filter(|_| !is_public) {
             let message = format!("the field {name:?} of {address} contains a secret");
             let hint = "write $(secret NAME), and list NAME in the cluster's spec.settingsSecrets";

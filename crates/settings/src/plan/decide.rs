@@ -50,7 +50,7 @@ impl State<'_> {
     }
 
     fn declared(&self, item: &Item, warnings: &mut Vec<String>) -> Option<Step> {
-        let (address, class) = (&item.address, Class::of(item, &self.live.mounts));
+        let (address, class) = (&item.address, Class::for_item(item, &self.live.mounts));
         let step = |operation| step(item, class, operation);
         let (receipt, live) = (self.receipt(item), self.live.items.get(address));
         if item.kind == Kind::Once {

@@ -105,9 +105,9 @@ pub fn preview(before: &Settings, after: &Settings) -> Summary {
     let former: BTreeMap<_, _> = before.items.iter().map(|item| (&item.address, item)).collect();
     let mut summary = Summary { access: access::changes(before, after), ..Summary::default() };
     let mut items: Vec<_> = after.items.iter().collect();
-    items.sort_by_cached_key(|item| Class::of(item, &mounts).stage(item));
+    items.sort_by_cached_key(|item| Class::for_item(item, &mounts).stage(item));
     for item in items {
-        let class = Class::of(item, &mounts);
+        let class = Class::for_item(item, &mounts);
         summary.changes.extend(match former.get(&item.address) {
             None => Some(created(item, class)),
             Some(former) if *former == item || item.kind == Kind::Once => None,
@@ -122,7 +122,7 @@ pub fn preview(before: &Settings, after: &Settings) -> Summary {
     for item in
         before.items.iter().filter(|it| !declared.contains(&it.address) && it.kind != Kind::Once)
     {
-        let class = Class::of(item, &mounts);
+        let class = Class::for_item(item, &mounts);
         if parents(item, &mounts).iter().any(|it| after.remove.contains(it)) {
             continue;
         }
@@ -138,7 +138,7 @@ pub fn preview(before: &Settings, after: &Settings) -> Summary {
             || Item::new(address.clone(), Kind::Issuer, Fields::new()),
             |it| (*it).clone(),
         );
-        let class = Class::of(&item, &mounts);
+        let class = Class::for_item(&item, &mounts);
         summary.changes.extend(class.holds_data(item.kind).then(|| deleted(&item, class)));
     }
     summary

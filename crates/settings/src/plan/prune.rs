@@ -38,7 +38,7 @@ impl State<'_> {
 
         for item @ Item { address, kind, .. } in former() {
             let (class, parents) =
-                (Class::of(item, &self.live.mounts), parents(item, &self.live.mounts));
+                (Class::for_item(item, &self.live.mounts), parents(item, &self.live.mounts));
             let is_unreadable =
                 self.receipt(item).is_some_and(|it| !it.pending && it.observed.is_none());
             let exists = live.contains_key(address) || is_unreadable;

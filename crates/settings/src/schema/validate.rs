@@ -19,7 +19,7 @@ impl Schemas {
     /// Returns the errors in an item's path and field names.
     pub(crate) fn validate(&self, item: &Item, mounts: &Mounts) -> Vec<Diagnostic> {
         let Some((path, mount, rest)) = mounts.find(&item.address) else { return Vec::new() };
-        let class = Class::of(item, mounts);
+        let class = Class::for_item(item, mounts);
         let Some(schema) = self.get(&mount.backend) else { return Vec::new() };
         let Some(known) = schema.fields(item, class, rest) else {
             let message = format!("{path} has no writable path {rest:?}");

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 use vaultyard_render::kubernetes::labels::{MANAGED_BY, VAULTYARD};
-use vaultyard_runtime::failure::{Failure, Kind as Fault, failed};
+use vaultyard_runtime::failure::{Failure, Kind as FailureKind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_target_kubernetes::kind::{Kind, NAMESPACE};
 use vaultyard_target_kubernetes::{Api, Reference};
@@ -55,7 +55,7 @@ pub(super) async fn delete_empty(
         }
         if Instant::now() > deadline {
             let what = format!("{namespace} still exists after {DEADLINE:?}");
-            return Err(Failure::text(Fault::NotInTime, what).hint(
+            return Err(Failure::text(FailureKind::NotInTime, what).hint(
                 "its status shows what blocks the deletion, which completes once that is resolved",
             ));
         }

@@ -59,7 +59,7 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
     }
     let ours = running.as_ref().map(|known| known.layout.listeners());
     let ours = ours.into_iter().flatten().map(|(address, _)| address).collect();
-    let stays = if kept.is_some() { Addresses::Kept } else { Addresses::Open };
+    let stays = if kept.is_some() { Addresses::Fixed } else { Addresses::Open };
     prepare::refuse(addresses::check_but(&layout, &ours), stays)?;
     output::data(match running {
         Some(_) => format!(

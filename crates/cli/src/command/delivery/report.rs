@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use serde::Serialize;
-use vaultyard_delivery::course::{Next, Why};
 use vaultyard_delivery::identity::Place;
+use vaultyard_delivery::next_steps::{Next, Why};
 use vaultyard_pipeline::{Ending, EnvironmentReport, Plan};
 use vaultyard_plan::rollback_class::RollbackClass;
 use vaultyard_runtime::failure::{Failure, Kind};

@@ -21,10 +21,10 @@ pub(super) fn prerequisites(common: &Common, arguments: &Render) -> Result<Prere
     };
     let pipeline = vaultyard_pipeline::pipeline(file)?;
     let (declared, whole) = match &common.environment {
-        Some(name) => (vec![DeclaredClusters::of_environment(file, &pipeline, name)?], None),
+        Some(name) => (vec![DeclaredClusters::for_environment(file, &pipeline, name)?], None),
         None => {
             let environments = on_one_cluster(&pipeline, common.target)?;
-            (DeclaredClusters::of_all(file, &pipeline, &environments)?, Some(&pipeline))
+            (DeclaredClusters::for_pipeline(file, &pipeline, &environments)?, Some(&pipeline))
         }
     };
     let environment = |DeclaredClusters { cluster, rehearsals }| Environment {

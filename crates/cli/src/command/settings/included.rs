@@ -21,7 +21,7 @@ pub(super) fn load(spec: &SettingsSpec, directory: &Path) -> Result<Option<Setti
 
 /// Loads the settings of the document in `file` or in the default file. A stored document has none, because its paths
 /// are relative to a file that is not known.
-pub(crate) async fn of(
+pub(crate) async fn for_cluster(
     common: &Common,
     file: Option<&Path>,
     cluster: &Cluster,
@@ -30,10 +30,8 @@ pub(crate) async fn of(
         return Ok(None);
     }
     let Some(file) = common.location().file(file).await? else {
-        super::warn(&[
-            "spec.settings is skipped, because the cluster's stored document is used; \
-             pass --environment NAME for an environment of a pipeline, or else --file",
-        ]);
+        super::warn(&["spec.settings is skipped, because the cluster's stored document is used; \
+             pass --environment NAME for an environment of a pipeline, or else --file"]);
         return Ok(None);
     };
     load(
@@ -56,7 +54,7 @@ impl Included {
         file: Option<&Path>,
         cluster: &Cluster,
     ) -> Result<Option<Self>, Failure> {
-        Self::new(common, of(common, file, cluster).await?, cluster).await
+        Self::new(common, for_cluster(common, file, cluster).await?, cluster).await
     }
 
     pub(crate) async fn new(

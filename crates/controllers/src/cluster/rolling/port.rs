@@ -27,7 +27,7 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 use super::{MANAGER, Pods};
 use crate::cluster::nodes::Nodes;
 use crate::snapshots::{bound_in, question};
-use crate::{standing, version_change};
+use crate::{membership, version_change};
 
 /// The timeout for a new pod to get an address, and the usual maximum delay until its DNS record appears.
 const COMES: Duration = Duration::from_secs(60);
@@ -303,9 +303,9 @@ impl Rollout for PodRollout {
                 return Err(refused(&what, "its pod has no address yet"));
             }
             sleep(NAMED).await;
-            standing::replicas_patch(self.current_replicas + 1)
+            membership::replicas_patch(self.current_replicas + 1)
         } else {
-            standing::comes(server)
+            membership::comes(server)
         };
         let noted = self.object.patch_status(MANAGER, &status).await;
         noted.map(drop).map_err(|error| refused(&what, &error.to_string()))
@@ -320,13 +320,13 @@ impl Rollout for PodRollout {
         if is_member && server.ordinal() + 1 != self.current_replicas {
             return Err(refused(&what, "it does not have the highest ordinal"));
         }
-        let leaves = standing::leaves(server, self.generation);
+        let leaves = membership::leaves(server, self.generation);
         self.object.patch_status(MANAGER, &leaves).await.map_err(failed)?;
         // A server outside the current count exists only in the Raft configuration.
         if !self.has_left(server, is_member).await {
             return Err(refused(&what, "it has not left yet"));
         }
-        let patch = standing::replicas_patch(server.ordinal().min(self.current_replicas));
+        let patch = membership::replicas_patch(server.ordinal().min(self.current_replicas));
         self.object.patch_status(MANAGER, &patch).await.map(drop).map_err(failed)
     }
 

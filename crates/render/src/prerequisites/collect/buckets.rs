@@ -27,20 +27,20 @@ pub(super) fn shared<'a>(
     let (mut seen, mut shared) = (BTreeSet::new(), BTreeSet::new());
     for stores in users.chain([Vec::from_iter(releases)]) {
         let own: BTreeSet<_> =
-            stores.into_iter().filter_map(Place::of).map(|it| it.bucket).collect();
+            stores.into_iter().filter_map(Place::for_store).map(|it| it.bucket).collect();
         shared.extend(own.into_iter().filter(|bucket| !seen.insert(*bucket)));
     }
     SharedBuckets(shared)
 }
 
-pub(super) fn of_cluster(collector: &mut Collector<'_>, shared: &SharedBuckets<'_>) {
+pub(super) fn for_cluster(collector: &mut Collector<'_>, shared: &SharedBuckets<'_>) {
     let cluster = collector.cluster;
-    if let Some(place) = Place::of(&cluster.keys.store) {
+    if let Some(place) = Place::for_store(&cluster.keys.store) {
         write_once(collector, &place, ["keys", "create", "read"], shared);
         versioning(collector.all, place.bucket).enabled = true;
         deletable(collector, &place, "probe-", ["probe", "probes-of-the-key-store"]);
     }
-    if let Some(place) = Place::of(&cluster.snapshots.store) {
+    if let Some(place) = Place::for_store(&cluster.snapshots.store) {
         write_once(collector, &place, ["snapshots", "create_snapshots", "read_snapshots"], shared);
         deletable(collector, &place, "", ["snapshot", "snapshots"]);
     }
@@ -60,15 +60,15 @@ pub(super) fn of_cluster(collector: &mut Collector<'_>, shared: &SharedBuckets<'
 
 /// Lets `deliver` copy the encrypted unseal keys into a rehearsal.
 pub(super) fn for_rehearsals(all: &mut Prerequisites, keys: &Store, shared: &SharedBuckets<'_>) {
-    let Some(place) = Place::of(keys) else { return };
+    let Some(place) = Place::for_store(keys) else { return };
     let deliverers = Member::Each(DELIVERERS);
     all.grant(None, place.grant(&deliverers, READ, "keys", shared));
     place.allow_listing(all, &deliverers, shared);
 }
 
 /// Adds the bucket of releases, approvals and logs.
-pub(super) fn of_pipeline(all: &mut Prerequisites, store: &Store, shared: &SharedBuckets<'_>) {
-    let Some(place) = Place::of(store) else {
+pub(super) fn for_pipeline(all: &mut Prerequisites, store: &Store, shared: &SharedBuckets<'_>) {
+    let Some(place) = Place::for_store(store) else {
         all.by_hand.insert(format!("Access to {store} for those who deliver or approve."));
         return;
     };
@@ -122,7 +122,7 @@ struct Place<'a> {
 }
 
 impl<'a> Place<'a> {
-    fn of(store: &'a Store) -> Option<Self> {
+    fn for_store(store: &'a Store) -> Option<Self> {
         let Store::GoogleStorage { bucket, prefix } = store else { return None };
         Some(Self { bucket, prefix })
     }

@@ -12,7 +12,7 @@ const READ: &str = "artifactregistry.reader";
 
 /// Adds the mirror. Any other repository may belong to a third party, so access to it is only noted. `released` has the
 /// pipeline's images.
-pub(super) fn of_cluster(collector: &mut Collector<'_>, released: Option<&[String; 2]>) {
+pub(super) fn for_cluster(collector: &mut Collector<'_>, released: Option<&[String; 2]>) {
     let cluster = collector.cluster;
     let mirror = cluster.images.mirror.as_ref().and_then(|it| repository(it.as_str()));
     if let Some(mirror) = &mirror {

@@ -10,7 +10,7 @@ const USE: &str = "cloudkms.cryptoKeyEncrypterDecrypter";
 /// A seal also reads its key's metadata (OpenBao, website/content/docs/configuration/seal/gcpckms.mdx).
 const VIEW: &str = "cloudkms.viewer";
 
-pub(super) fn of_cluster(collector: &mut Collector<'_>) {
+pub(super) fn for_cluster(collector: &mut Collector<'_>) {
     let (keys, seal) = (&collector.cluster.keys, collector.cluster.asked_seal());
     let encrypting = key_of(&keys.encryption);
     if let Some(key) = &encrypting {

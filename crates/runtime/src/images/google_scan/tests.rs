@@ -8,7 +8,7 @@ const PLACE: &str = "europe-docker.pkg.dev/p/vault/openbao";
 const LONG: Duration = Duration::from_secs(3600);
 
 fn query(scan_timeout: Duration, progress: &Progress) -> Query<'_> {
-    let deadline = Deadline::of(&ImagePolicy { scan_timeout, ..ImagePolicy::default() });
+    let deadline = Deadline::for_policy(&ImagePolicy { scan_timeout, ..ImagePolicy::default() });
     Query { image: Digest::compute(b"image"), expected: true, deadline, progress }
 }
 

@@ -24,6 +24,7 @@ spec:
     mirror: %mirror%
     policy:
       maximumFixableSeverity: high
+      incompleteScan: refuse
   settings: [settings.yaml]
   settingsSecrets:
     checks-password:
