@@ -12,6 +12,7 @@ use vaultyard_runtime::progress::Progress;
 use crate::{ClusterAdmin, Result};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const ANNOUNCE_AFTER: Duration = Duration::from_secs(15);
 
 /// The timeouts for publishing a cluster's host name.
 #[derive(Debug, Clone, Copy)]
@@ -71,6 +72,7 @@ async fn until_true(
 ) -> Result<(), String> {
     let began = Instant::now();
     let (mut last, mut changed, mut refused) = (String::new(), began, None);
+    let mut announced = String::new();
     while !rows.is_empty() {
         let (blocked, is_refused) = match status().await {
             Ok(status) => match blocker(rows, &status) {
@@ -82,6 +84,11 @@ async fn until_true(
         if blocked != last {
             progress.waiting(&blocked);
             (last, changed) = (blocked, Instant::now());
+        }
+        // A log has no spinner, so a long wait gets a line of its own.
+        if changed.elapsed() >= ANNOUNCE_AFTER && announced != last {
+            progress.warn(format!("waiting: {last}"));
+            announced.clone_from(&last);
         }
         // Another failed attempt changes the message, but is no progress.
         refused = is_refused.then(|| refused.unwrap_or_else(Instant::now));

@@ -210,6 +210,131 @@ rules:
   - create
   - patch
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  labels:
+    app.kubernetes.io/component: certificates-controller
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: vaultyard
+    app.kubernetes.io/name: vaultyard
+  name: vault-certificates-controller
+  namespace: vault
+rules:
+- apiGroups:
+  - vaultyard.dev
+  resourceNames:
+  - vault
+  resources:
+  - vaultclusters
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-server-certificates
+  - vault-identities
+  - vault-proxy-certificate
+  resources:
+  - secrets
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-ca
+  resources:
+  - configmaps
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-document
+  resources:
+  - configmaps
+  verbs:
+  - get
+- apiGroups:
+  - gateway.networking.k8s.io
+  resourceNames:
+  - vault
+  resources:
+  - gateways
+  verbs:
+  - list
+  - watch
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  labels:
+    app.kubernetes.io/component: certificates-controller
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: vaultyard
+    app.kubernetes.io/name: vaultyard
+  name: vault-certificates-controller
+  namespace: vault-operations
+spec:
+  egress:
+  - ports:
+    - port: 8200
+      protocol: TCP
+    - port: 8203
+      protocol: TCP
+    - port: 8204
+      protocol: TCP
+    to:
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: vault
+      podSelector:
+        matchLabels:
+          app.kubernetes.io/component: server
+          app.kubernetes.io/instance: vault
+  - ports:
+    - port: 8200
+      protocol: TCP
+    to:
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: vault
+      podSelector:
+        matchLabels:
+          app.kubernetes.io/component: proxy
+          app.kubernetes.io/instance: vault
+  - ports:
+    - port: 53
+      protocol: UDP
+    - port: 53
+      protocol: TCP
+  - ports:
+    - port: 443
+      protocol: TCP
+    - port: 6443
+      protocol: TCP
+  - ports:
+    - port: 8443
+      protocol: TCP
+    - port: 10443
+      protocol: TCP
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/component: certificates-controller
+      app.kubernetes.io/instance: vault
+  policyTypes:
+  - Ingress
+  - Egress
+---
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata:

@@ -222,6 +222,70 @@ rules:
   - create
   - patch
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  labels:
+    app.kubernetes.io/component: certificates-controller
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: vaultyard
+    app.kubernetes.io/name: vaultyard
+  name: vault-certificates-controller
+  namespace: vault
+rules:
+- apiGroups:
+  - vaultyard.dev
+  resourceNames:
+  - vault
+  resources:
+  - vaultclusters
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-server-certificates
+  - vault-identities
+  - vault-proxy-certificate
+  resources:
+  - secrets
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-ca
+  resources:
+  - configmaps
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-document
+  resources:
+  - configmaps
+  verbs:
+  - get
+- apiGroups:
+  - networking.k8s.io
+  resourceNames:
+  - vault
+  resources:
+  - ingresses
+  verbs:
+  - list
+  - watch
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -276,7 +340,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: d1b21e0656378f365a82e0fcaa763b47a6f043867632a2c0dcf9cd7e3faf9704
+        vaultyard.dev/configuration-hash: 8f3aeeea539ceedc4401ca94e96071fcec1dd3ff454990e804fbfa6033d6b14c
       labels:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: vault

@@ -247,6 +247,70 @@ rules:
   - create
   - patch
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  labels:
+    app.kubernetes.io/component: certificates-controller
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: vaultyard
+    app.kubernetes.io/name: vaultyard
+  name: vault-certificates-controller
+  namespace: vault
+rules:
+- apiGroups:
+  - vaultyard.dev
+  resourceNames:
+  - vault
+  resources:
+  - vaultclusters
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-server-certificates
+  - vault-identities
+  - vault-proxy-certificate
+  resources:
+  - secrets
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-ca
+  resources:
+  - configmaps
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-document
+  resources:
+  - configmaps
+  verbs:
+  - get
+- apiGroups:
+  - gateway.networking.k8s.io
+  resourceNames:
+  - vault
+  resources:
+  - gateways
+  verbs:
+  - list
+  - watch
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -298,7 +362,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: b95be8a64af4817f1fc795fc30b012c67a76aa0a41831b3a26d2bdfb5121df27
+        vaultyard.dev/configuration-hash: dc20761d84170ed20b530185689b954c154a2f6b440aa7f3f792faf0240d2f88
       labels:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: vault

@@ -234,6 +234,70 @@ rules:
   - create
   - patch
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  labels:
+    app.kubernetes.io/component: certificates-controller
+    app.kubernetes.io/instance: vault
+    app.kubernetes.io/managed-by: vaultyard
+    app.kubernetes.io/name: vaultyard
+  name: vault-certificates-controller
+  namespace: vault
+rules:
+- apiGroups:
+  - vaultyard.dev
+  resourceNames:
+  - vault
+  resources:
+  - vaultclusters
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-server-certificates
+  - vault-identities
+  - vault-proxy-certificate
+  resources:
+  - secrets
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-ca
+  resources:
+  - configmaps
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resourceNames:
+  - vault-document
+  resources:
+  - configmaps
+  verbs:
+  - get
+- apiGroups:
+  - gateway.networking.k8s.io
+  resourceNames:
+  - vault
+  resources:
+  - gateways
+  verbs:
+  - list
+  - watch
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:

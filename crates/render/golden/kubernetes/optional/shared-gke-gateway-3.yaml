@@ -285,7 +285,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: d1b21e0656378f365a82e0fcaa763b47a6f043867632a2c0dcf9cd7e3faf9704
+        vaultyard.dev/configuration-hash: 8f3aeeea539ceedc4401ca94e96071fcec1dd3ff454990e804fbfa6033d6b14c
       labels:
         app.kubernetes.io/component: proxy
         app.kubernetes.io/instance: vault
