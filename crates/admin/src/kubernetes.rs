@@ -233,7 +233,7 @@ impl ClusterAdmin for Kubernetes {
     async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()> {
         let permit = serde_json::to_string_pretty(&protection.permit).map_err(failed)?;
         let api = self.api().await?;
-        environment::mark(api, cluster, &protection.permit.environment).await?;
+        environment::mark(api, cluster, protection).await?;
         protection::show(api, &Names::for_cluster(cluster), &permit).await
     }
 

@@ -38,7 +38,7 @@ pub use endpoint::{AdminSession, Endpoint};
 pub use location::{Caller, DELIVERY_VARIABLE, KubernetesLocation, Location};
 pub use observation::{Activity, Observation};
 pub use plan::{DestroyPlan, Plan, RestorePlan};
-pub use published::{WaitLimits, until_published};
+pub use published::{WaitLimits, until_published, until_resolved};
 pub use request::{Applied, ApplyRequest, DestroyOptions, Protection, ServerChange, Takeover};
 pub use rollback::Declared;
 pub use saved_plan::SavedPlan;

@@ -14,6 +14,8 @@ pub struct Observation {
     pub document: Option<Document>,
     /// The declared images, on Kubernetes.
     pub images: Option<Images>,
+    /// The pipeline that last delivered to it, on Kubernetes.
+    pub pipeline: Option<String>,
     /// Whether it is running.
     pub activity: Activity,
 }
@@ -36,6 +38,6 @@ pub enum Activity {
 impl Observation {
     /// Returns the observation of a location without a running cluster.
     pub fn stopped(identity: Identity) -> Self {
-        Self { identity, document: None, images: None, activity: Activity::Stopped }
+        Self { identity, document: None, images: None, pipeline: None, activity: Activity::Stopped }
     }
 }

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use tokio::net::lookup_host;
 use tokio::time::{Instant, sleep};
 use vaultyard_api::Status;
-use vaultyard_model::Cluster;
+use vaultyard_model::{Cluster, DnsName};
 use vaultyard_plan::reconcilers::{NAMES, PUBLIC_CERTIFICATE, REACHABILITY, Row};
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
@@ -59,6 +60,27 @@ pub async fn until_published(
             Ok(()) => progress.done(format!("https://{host} reaches the leader")),
             Err(blocked) => progress.warn(format!("warning: {blocked}")),
         }
+    }
+    Ok(())
+}
+
+/// Waits until this machine resolves the host name. Its resolver may have cached an earlier negative answer.
+///
+/// # Errors
+/// The name does not resolve within `limit`.
+pub async fn until_resolved(host: &DnsName, limit: Duration, progress: &Progress) -> Result<()> {
+    let (began, mut announced) = (Instant::now(), false);
+    while let Err(error) = lookup_host((host.as_str(), 0)).await {
+        let what = format!("this machine cannot resolve {host}: {error}");
+        if began.elapsed() >= limit {
+            return Err(Failure::text(Kind::NotInTime, what).hint(
+                "the checks use this name; make sure that its zone is delegated, or that this machine's resolver knows it",
+            ));
+        }
+        if !std::mem::replace(&mut announced, true) {
+            progress.warn(format!("waiting: {what}"));
+        }
+        sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }

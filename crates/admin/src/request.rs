@@ -121,6 +121,8 @@ pub struct DestroyOptions {
 
 /// The changes that a pipeline allows in an environment.
 pub struct Protection {
+    /// The name of the pipeline.
+    pub pipeline: String,
     /// The release and its approvals, which the controllers on Kubernetes verify.
     pub permit: Permit,
     /// Whether changes need approvals.

@@ -65,6 +65,9 @@ fn for_pipeline_error(error: &PipelineError) -> Option<String> {
                  revert the files and deliver them"
             ));
         }
+        E::OtherPipeline { .. } => {
+            "nothing was changed; choose another kubernetes.namespace, or hand the cluster over by removing the annotation vaultyard.dev/pipeline from its VaultCluster"
+        }
         E::OtherCluster { id: None, .. } => {
             "nothing was changed; run the command on the machine or with the context that has this cluster"
         }

@@ -6,7 +6,8 @@ use std::time::Duration;
 use vaultyard_admin::images::ImageOptions;
 use vaultyard_admin::kubernetes::connect;
 use vaultyard_admin::{
-    ApplyRequest, ClusterAdmin, KubernetesLocation, Location, Takeover, WaitLimits, until_published,
+    ApplyRequest, ClusterAdmin, KubernetesLocation, Location, Takeover, WaitLimits,
+    until_published, until_resolved,
 };
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::identity::Place;
@@ -26,6 +27,8 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 const PUBLISHED: Duration = Duration::from_mins(45);
 /// The timeout while either needs operator action. A new Secret or IAM role takes effect within this time.
 const REFUSED: Duration = Duration::from_mins(3);
+/// How long a resolver may cache that the name does not exist. Cloud DNS allows five minutes.
+const RESOLVED: Duration = Duration::from_mins(6);
 const RESTART: &str = "the change affects more than the servers, so the cluster is restarted; requests fail during the restart";
 
 /// An environment's cluster, and the request that applies a release to it.
@@ -122,7 +125,11 @@ impl Cluster<'_> {
         let reachable = Duration::from_mins(if is_google { 10 } else { 1 });
         let limits =
             WaitLimits { total: PUBLISHED, stalled: PUBLISHED, refused: REFUSED, reachable };
-        until_published(&*self.admin, cluster, limits, &self.progress).await
+        until_published(&*self.admin, cluster, limits, &self.progress).await?;
+        if cluster.ingress.front.is_some() {
+            until_resolved(&cluster.dns.host, RESOLVED, &self.progress).await?;
+        }
+        Ok(())
     }
 
     /// Stops the servers if they were started from files that this release has replaced.

@@ -90,6 +90,18 @@ pub enum PipelineError {
     /// The first release was replaced by the second.
     #[error("{0} is superseded by {1}")]
     Superseded(String, String),
+    /// An environment would adopt the cluster of another pipeline.
+    #[error(
+        "cannot deliver to {environment}: the cluster in {place} belongs to the pipeline {pipeline}"
+    )]
+    OtherPipeline {
+        /// The environment.
+        environment: ClusterName,
+        /// The cluster's location.
+        place: String,
+        /// The other pipeline's name.
+        pipeline: String,
+    },
     /// The cluster at an environment's location is not the one in its log.
     #[error("{environment} {expected}, but {here}")]
     OtherCluster {

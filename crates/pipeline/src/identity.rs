@@ -69,6 +69,13 @@ pub(crate) async fn find(
         Err(unreachable) => return Ok(Err(unreachable)),
     };
     let (found, state) = (&observation.identity, context.folder.state(environment)?);
+    let is_known =
+        state.identity.as_ref().is_some_and(|it| it.exists() && it.is_same_cluster(found));
+    let owner = observation.pipeline.clone().filter(|it| it != context.pipeline.name.as_str());
+    if let Some(pipeline) = owner.filter(|_| !is_known) {
+        let (environment, place) = (environment.clone(), found.place.to_string());
+        return Err(failed(PipelineError::OtherPipeline { environment, place, pipeline }));
+    }
     if let Some(destination) = proposal(context, &state).and_then(|it| it.destination.as_ref()) {
         return match destination.place.is_same_site(&found.place) {
             true => Ok(Ok(Sighting { observation, moves: true })),

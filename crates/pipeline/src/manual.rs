@@ -26,6 +26,7 @@ pub(crate) async fn protect(
 ) -> Result<(), Failure> {
     let folder = context.folder;
     let protection = Protection {
+        pipeline: context.pipeline.name.to_string(),
         permit: folder.permit(environment, digest, context.clock.now())?,
         needs_approval: folder.policy(environment, &folder.state(environment)?, None)?.is_some(),
         maintenance_until: maintenance_end(&folder.history(environment)?),

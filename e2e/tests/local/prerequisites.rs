@@ -48,6 +48,10 @@ fn a_pipeline_is_rendered_whole_or_by_environment() {
         assert!(whole.contains(name), "{name}\n{whole}");
     }
     assert_eq!(render(&home, &["-f", "pipeline.yaml"]).done(), whole);
+    let moved =
+        ENVIRONMENTS.replace("namespace: acceptance", "context: other, namespace: acceptance");
+    let moved = render(&pipeline(&moved), &[]);
+    assert!(moved.stdout == whole && moved.stderr.contains("in one project"), "{moved:#?}");
 
     let production = render(&home, &["--environment", "production"]).done();
     assert_eq!(namespaces(&production), ["production", "production-rehearsal"]);
@@ -59,7 +63,7 @@ fn a_pipeline_is_rendered_whole_or_by_environment() {
 fn environments_whose_identities_could_be_confused_are_refused() {
     let changed = |to| pipeline(&ENVIRONMENTS.replace("namespace: acceptance", to));
     for (home, options, expected) in [
-        (changed("context: other"), &[][..], "--environment"),
+        (changed("context: other, namespace: production"), &[][..], "namespace production"),
         (changed("namespace: production"), &[], "namespace production"),
         (changed("namspace: acceptance"), &["-f", "pipeline.yaml"], "namspace"),
         (pipeline(ENVIRONMENTS), &["--environment", "staging"], "no environment staging"),

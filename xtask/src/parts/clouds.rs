@@ -28,7 +28,8 @@ fn fake_gcs_server() -> Build {
         sources: "clouds",
         files: ["go.mod", "go.sum"].map(str::to_owned).to_vec(),
         packages: &["github.com/fsouza/fake-gcs-server"],
-        flags: go_build::unoptimised(),
+        // The tag omits gRPC's service mesh support, a third of the source.
+        flags: [go_build::unoptimised(), vec!["-tags=disable_grpc_modules".to_owned()]].concat(),
         linked_with: "-s -w".to_owned(),
     }
 }

@@ -12,20 +12,31 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason};
 
 use super::check::observe::seen;
 use super::{connect, install, rehearsal};
-use crate::{KubernetesLocation, Result};
+use crate::{KubernetesLocation, Protection, Result};
 
 /// The annotation with the name of the environment.
 const ENVIRONMENT: &str = "vaultyard.dev/environment";
+/// The annotation with the name of its pipeline.
+const PIPELINE: &str = "vaultyard.dev/pipeline";
 
-fn name(object: &Value) -> Option<&str> {
-    object["metadata"]["annotations"][ENVIRONMENT].as_str()
+fn annotation<'a>(object: &'a Value, key: &str) -> Option<&'a str> {
+    object["metadata"]["annotations"][key].as_str()
 }
 
-/// Annotates a cluster, if it exists, with the name of its environment.
-pub(super) async fn mark(api: &Api, cluster: &Cluster, environment: &str) -> Result<()> {
+/// Returns the name of the pipeline that delivers to a `VaultCluster`.
+pub(super) fn pipeline(object: &Value) -> Option<String> {
+    annotation(object, PIPELINE).map(str::to_owned)
+}
+
+/// Annotates a cluster, if it exists, with the names of its pipeline and its environment.
+pub(super) async fn mark(api: &Api, cluster: &Cluster, protection: &Protection) -> Result<()> {
     let object = ClusterObject::new(api.clone(), &Names::for_cluster(cluster));
-    if seen(object.read().await)?.flatten().is_some_and(|it| name(&it) != Some(environment)) {
-        object.annotate(install::MANAGER, ENVIRONMENT, Some(environment)).await.map_err(failed)?;
+    let Some(found) = seen(object.read().await)?.flatten() else { return Ok(()) };
+    let Protection { pipeline, permit, .. } = protection;
+    for (key, name) in [(ENVIRONMENT, permit.environment.as_str()), (PIPELINE, pipeline.as_str())] {
+        if annotation(&found, key) != Some(name) {
+            object.annotate(install::MANAGER, key, Some(name)).await.map_err(failed)?;
+        }
     }
     Ok(())
 }
@@ -43,7 +54,7 @@ pub(crate) async fn find(
         }
         listed => listed.map_err(connect::refused)?,
     };
-    all.retain(|object| name(object).is_some());
+    all.retain(|object| annotation(object, ENVIRONMENT).is_some());
     let Some(object) = all.first() else { return Ok(None) };
     let names = &connect::only(connect::names(&all)?, Some(namespace))?;
     Ok(Some((declared::read(object, names)?, rehearsal::images(api, names).await.ok())))

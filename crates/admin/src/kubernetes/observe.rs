@@ -11,7 +11,7 @@ use vaultyard_runtime::failure::failed;
 use vaultyard_target_kubernetes::{ApiError, Reason};
 
 use super::connect::{self, ClusterHandle};
-use super::{Kubernetes, rehearsal};
+use super::{Kubernetes, environment, rehearsal};
 use crate::{Activity, Observation, Result};
 
 pub(super) async fn observe(kubernetes: &Kubernetes, cluster: &Cluster) -> Result<Observation> {
@@ -40,6 +40,7 @@ pub(super) async fn observe(kubernetes: &Kubernetes, cluster: &Cluster) -> Resul
         identity,
         document: declared::read(&object, &handle.names).ok(),
         images: images.map(|it| Images { vaultyard: it.vaultyard, server: it.server }),
+        pipeline: environment::pipeline(&object),
         activity: activity(&handle, &object).await,
     })
 }

@@ -33,6 +33,7 @@ pub(super) async fn observe(local: &Local, cluster: &Cluster) -> Result<Observat
         identity: Identity { place, ids: vec![state.instance_id()] },
         document: document::from_state(&state).ok().flatten(),
         images: None,
+        pipeline: None,
         activity,
     })
 }

@@ -97,3 +97,21 @@ async fn removing_a_protected_environment_needs_its_approvals() {
     assert!(fixture.release("2.7.2").await.arrived);
     assert!(fixture.calls().iter().all(|call| call.starts_with("test:")));
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_cluster_of_another_pipeline_is_not_adopted() {
+    let first = protected().await;
+    let mut second = Fixture::new(PROTECTED);
+    second.clusters = first.clusters.clone();
+    let owners = |owner: &str| {
+        let mut world = first.clusters.0.borrow_mut();
+        world.pipelines.insert("production".to_owned(), owner.to_owned());
+    };
+    owners("shop");
+    let commit = second.commit("ann", "{servers: {version: 2.7.2}}");
+    let refused = second.deliver_at(commit).await.err().unwrap();
+    assert!(refused.message().contains("belongs to the pipeline shop"), "{}", refused.message());
+    assert!(second.calls().is_empty());
+    // A cluster that is in the log stays ours, for example after the pipeline is renamed.
+    assert!(first.deliver().await.failed.is_empty());
+}

@@ -46,6 +46,8 @@ pub(super) struct World {
     pub(super) settings: BTreeMap<String, Settings>,
     /// The settings and the options of the last plan.
     planned: (Settings, Options),
+    /// The pipeline that last delivered to each cluster.
+    pub(super) pipelines: BTreeMap<String, String>,
     /// How often each cluster was destroyed.
     generations: BTreeMap<String, u8>,
     pub(super) clusters: BTreeMap<String, (Document, Option<VersionChange>)>,
@@ -144,7 +146,13 @@ impl ClusterAdmin for FakeAdmin {
             }
         };
         let (identity, document) = (Identity { place, ids }, Some(document.clone()));
-        Ok(Observation { identity, document, images: None, activity })
+        Ok(Observation {
+            identity,
+            document,
+            images: None,
+            pipeline: world.pipelines.get(name).cloned(),
+            activity,
+        })
     }
 
     async fn declared(&self) -> Result<Declared> {
@@ -210,7 +218,8 @@ impl ClusterAdmin for FakeAdmin {
         Ok(())
     }
 
-    async fn protect(&self, _: &Cluster, _: &Protection) -> Result<()> {
+    async fn protect(&self, _: &Cluster, protection: &Protection) -> Result<()> {
+        self.world.borrow_mut().pipelines.insert(self.name.clone(), protection.pipeline.clone());
         Ok(())
     }
 

@@ -8,7 +8,7 @@ use vaultyard_manifest::Encoding;
 use vaultyard_model::pipeline::{self, Pipeline};
 use vaultyard_pipeline::DeclaredClusters;
 use vaultyard_render::prerequisites::{Environment, Prerequisites, collect};
-use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::failure::Failure;
 
 use crate::arguments::{Common, PIPELINE, Render, Target, Tool};
 
@@ -23,7 +23,7 @@ pub(super) fn prerequisites(common: &Common, arguments: &Render) -> Result<Prere
     let (declared, whole) = match &common.environment {
         Some(name) => (vec![DeclaredClusters::for_environment(file, &pipeline, name)?], None),
         None => {
-            let environments = on_one_cluster(&pipeline, common.target)?;
+            let environments = on_kubernetes(&pipeline, common.target);
             (DeclaredClusters::for_pipeline(file, &pipeline, &environments)?, Some(&pipeline))
         }
     };
@@ -56,13 +56,7 @@ fn is_pipeline(file: &Path) -> bool {
 }
 
 /// Returns the permanent environments, without those that run on this machine while others are on Kubernetes.
-///
-/// Several contexts are refused. They may be in different projects, and within one project, equal namespaces would
-/// share their identities.
-fn on_one_cluster(
-    pipeline: &Pipeline,
-    target: Target,
-) -> Result<Vec<&pipeline::Environment>, Failure> {
+fn on_kubernetes(pipeline: &Pipeline, target: Target) -> Vec<&pipeline::Environment> {
     let mut all = Vec::from_iter(pipeline.environments.iter().filter(|it| it.rehearsal.is_none()));
     if target == Target::Local && all.iter().any(|it| it.kubernetes.is_some()) {
         all.retain(|it| it.kubernetes.is_some());
@@ -70,10 +64,10 @@ fn on_one_cluster(
     let contexts: BTreeSet<_> =
         all.iter().map(|it| it.kubernetes.as_ref().and_then(|at| at.context.as_ref())).collect();
     if contexts.len() > 1 {
-        let what = "cannot render the prerequisites of the whole pipeline: its environments use different \
-                    Kubernetes contexts";
-        return Err(Failure::text(Kind::BadInput, what)
-            .hint("render each environment for its own project, with --environment NAME"));
+        eprintln!(
+            "warning: the environments use different contexts; this output assumes that their clusters are in one \
+             project, and --cluster creates only one. For other projects, pass --environment NAME"
+        );
     }
-    Ok(all)
+    all
 }
