@@ -11,7 +11,9 @@ const MAX_SAMPLES: usize = 250_000;
 
 /// The patterns distinguish too many paths to examine them all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the rules are too complex to evaluate: they need more than {MAX_SAMPLES} sample paths")]
+#[error(
+    "the policies are too complex to evaluate: more than {MAX_SAMPLES} paths to check; use fewer `+` wildcards"
+)]
 pub struct TooComplex;
 
 /// Values by pattern, with one level for each segment.

@@ -58,6 +58,6 @@ pub(crate) fn refuse_rekey_unless(is_healthy: bool, status: &Status) -> Result<(
     }
     let what = format!("the cluster is {}: {}", status.phase, status.reason);
     Err(Failure::text(Kind::Refused, what).hint(
-        "the stored shares can change only when every server is healthy; nothing was changed",
+        "all servers must be healthy before the unseal keys can be changed; nothing was changed",
     ))
 }

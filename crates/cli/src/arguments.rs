@@ -148,7 +148,7 @@ Examples:
     Promote(Promote),
     /// Start an approved maintenance period, which allows manual changes to a protected environment
     Maintenance(Maintenance),
-    /// Show or verify the audit logs of a pipeline's environments
+    /// Show or verify the deployment history of a pipeline's environments
     History(History),
     /// Show the status of the cluster
     Status(Status),
@@ -259,8 +259,7 @@ Examples:
   vaultyard render --prerequisites terraform --cluster -f pipeline.yaml
   vaultyard render --target kubernetes -f vaultyard.yaml > all.yaml
 
-In a directory with a pipeline, the Google Cloud prerequisites cover all its environments, unless \
---file or --environment selects one.
+With a pipeline file, the Google Cloud prerequisites cover all its environments; --environment selects one.
 
 All clusters share the CRDs. Apply them first:
   vaultyard render --definition | kubectl apply --server-side -f -
@@ -514,8 +513,8 @@ pub(crate) struct BeforeVersion {
 /// Arguments of `render`.
 #[derive(Args)]
 pub(crate) struct Render {
-    /// The cluster document, which a systemd unit refers to by this path [default for a unit: /etc/vaultyard/NAME.yaml,
-    /// where NAME is the cluster that was last started]
+    /// The cluster document or pipeline. A systemd unit reads it from this path [default for a unit:
+    /// /etc/vaultyard/NAME.yaml, where NAME is the cluster that was last started]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     /// Print the systemd template unit vaultyard@.service: vaultyard@NAME runs the cluster declared

@@ -140,7 +140,7 @@ async fn keep(context: Context, cluster: Cluster, channels: Channels) {
                     // The records are unknown until the zone has been read once.
                     let is_of_names = |it: &&ReportReceiver| it.row.name == reconcilers::NAMES.name;
                     let mut looking = running.report_receivers.iter().filter(is_of_names);
-                    let is_known = looking.all(|it| it.report.borrow().begun);
+                    let is_known = looking.any(|it| it.report.borrow().begun);
                     if is_known && written.as_ref() != Some(&now) {
                         let names = Field::Valid(now.clone());
                         let patch = ClusterStatus { names, ..Default::default() }.to_patch();

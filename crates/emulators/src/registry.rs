@@ -90,7 +90,7 @@ impl Registry {
         Self { address, folder, _process: process }
     }
 
-    /// Returns the CA file, if the registry uses TLS.
+    /// Returns the path of the CA certificate, which exists only with TLS.
     pub fn authority_file(&self) -> PathBuf {
         self.folder.path().join("ca.pem")
     }

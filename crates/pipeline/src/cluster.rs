@@ -5,10 +5,7 @@ use std::time::Duration;
 
 use vaultyard_admin::images::ImageOptions;
 use vaultyard_admin::kubernetes::connect;
-use vaultyard_admin::{
-    ApplyRequest, ClusterAdmin, KubernetesLocation, Location, Takeover, WaitLimits,
-    until_published, until_resolved,
-};
+use vaultyard_admin::{ApplyRequest, ClusterAdmin, KubernetesLocation, Location, Takeover};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::identity::Place;
 use vaultyard_delivery::release::Release;
@@ -23,12 +20,6 @@ use crate::{DeliveryContext, executables};
 
 /// How long a cluster may take to become ready.
 const TIMEOUT: Duration = Duration::from_secs(600);
-/// How long the certificate and the DNS record may take. Google's load balancer can need 25 minutes for a certificate.
-const PUBLISHED: Duration = Duration::from_mins(45);
-/// The timeout while either needs operator action. A new Secret or IAM role takes effect within this time.
-const REFUSED: Duration = Duration::from_mins(3);
-/// How long a resolver may cache that the name does not exist. Cloud DNS allows five minutes.
-const RESOLVED: Duration = Duration::from_mins(6);
 const RESTART: &str = "the change affects more than the servers, so the cluster is restarted; requests fail during the restart";
 
 /// An environment's cluster, and the request that applies a release to it.
@@ -115,21 +106,6 @@ impl Cluster<'_> {
             self.context.progress.done(format!("{}: {RESTART}", self.environment));
         }
         self.admin.up(&self.request, &self.progress).await
-    }
-
-    /// Waits until clients, and therefore the checks, can use the cluster's host name.
-    pub(crate) async fn until_published(&self) -> Result<(), Failure> {
-        let cluster = &self.request.document.cluster;
-        // The backends of Google's load balancers become healthy minutes after the certificate is served.
-        let is_google = cluster.ingress.front.as_ref().is_some_and(|it| it.google.is_some());
-        let reachable = Duration::from_mins(if is_google { 10 } else { 1 });
-        let limits =
-            WaitLimits { total: PUBLISHED, stalled: PUBLISHED, refused: REFUSED, reachable };
-        until_published(&*self.admin, cluster, limits, &self.progress).await?;
-        if cluster.ingress.front.is_some() {
-            until_resolved(&cluster.dns.host, RESOLVED, &self.progress).await?;
-        }
-        Ok(())
     }
 
     /// Stops the servers if they were started from files that this release has replaced.

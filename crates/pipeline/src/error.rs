@@ -91,9 +91,7 @@ pub enum PipelineError {
     #[error("{0} is superseded by {1}")]
     Superseded(String, String),
     /// An environment would adopt the cluster of another pipeline.
-    #[error(
-        "cannot deliver to {environment}: the cluster in {place} belongs to the pipeline {pipeline}"
-    )]
+    #[error("cannot use {environment}: the cluster in {place} belongs to the pipeline {pipeline}")]
     OtherPipeline {
         /// The environment.
         environment: ClusterName,

@@ -69,13 +69,7 @@ pub(crate) async fn find(
         Err(unreachable) => return Ok(Err(unreachable)),
     };
     let (found, state) = (&observation.identity, context.folder.state(environment)?);
-    let is_known =
-        state.identity.as_ref().is_some_and(|it| it.exists() && it.is_same_cluster(found));
-    let owner = observation.pipeline.clone().filter(|it| it != context.pipeline.name.as_str());
-    if let Some(pipeline) = owner.filter(|_| !is_known) {
-        let (environment, place) = (environment.clone(), found.place.to_string());
-        return Err(failed(PipelineError::OtherPipeline { environment, place, pipeline }));
-    }
+    refuse_foreign(context, environment, &state, &observation)?;
     if let Some(destination) = proposal(context, &state).and_then(|it| it.destination.as_ref()) {
         return match destination.place.is_same_site(&found.place) {
             true => Ok(Ok(Sighting { observation, moves: true })),
@@ -92,6 +86,24 @@ pub(crate) async fn find(
         return Err(other_cluster(environment, state.identity.as_ref(), found, true));
     }
     Ok(Ok(Sighting { observation, moves }))
+}
+
+/// Refuses the cluster of another pipeline, unless the log already records it as this environment's.
+fn refuse_foreign(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    state: &EnvironmentState,
+    Observation { identity, pipeline, .. }: &Observation,
+) -> Result<(), Failure> {
+    let is_known =
+        state.identity.as_ref().is_some_and(|it| it.exists() && it.is_same_cluster(identity));
+    match pipeline.clone().filter(|it| !is_known && it != context.pipeline.name.as_str()) {
+        Some(pipeline) => {
+            let (environment, place) = (environment.clone(), identity.place.to_string());
+            Err(failed(PipelineError::OtherPipeline { environment, place, pipeline }))
+        }
+        None => Ok(()),
+    }
 }
 
 /// Fails unless the environment's own cluster can be reached.
@@ -207,9 +219,11 @@ pub async fn select(
     let (release, original) = (&context.release.1, original(context.pipeline, environment));
     let cluster = context.cluster(environment, release)?;
     if verify && original == environment {
-        let found =
-            cluster.observe().await.map_err(|why| Failure::text(Kind::Failed, why))?.identity;
+        let observation =
+            cluster.observe().await.map_err(|why| Failure::text(Kind::Failed, why))?;
         let state = context.folder.state(environment)?;
+        refuse_foreign(context, environment, &state, &observation)?;
+        let found = observation.identity;
         let is_vacant = !found.exists()
             && state.identity.as_ref().is_some_and(|it| it.place.is_same_site(&found.place));
         if !is_vacant && !is_expected(context, environment, &state, &found) {

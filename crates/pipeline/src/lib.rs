@@ -30,6 +30,7 @@ mod notify;
 mod order;
 mod plan;
 mod proposal;
+mod public_name;
 mod rehearsal;
 mod releases;
 mod rollback;

@@ -139,9 +139,6 @@ pub(crate) async fn apply(
             || failed_release::under_way(&history).is_some();
         applied = cluster.apply_settings(Options { rollback, rehearsal: false }).await;
     }
-    if applied.is_ok() {
-        applied = cluster.until_published().await;
-    }
     match applied {
         Ok(()) => {
             context.note(environment, digest, Event::Applied).await?;
@@ -167,7 +164,15 @@ pub(crate) async fn check(
     digest: &Digest,
 ) -> Result<Result<(), String>, Failure> {
     let release = context.folder.release(digest)?;
-    match Client::new(&context.cluster(environment, &release)?).await?.verify().await {
+    let cluster = context.cluster(environment, &release)?;
+    let verified = match cluster.until_usable(digest).await {
+        Ok(()) => Client::new(&cluster).await?.verify().await,
+        Err(failure) if failure.kind() == Kind::NotInTime => {
+            Err(context.report(environment, &failure))
+        }
+        Err(failure) => return Err(failure),
+    };
+    match verified {
         Ok(checks) => {
             context.note(environment, digest, Event::Verified { checks }).await?;
             let name = name(context, digest);

@@ -136,10 +136,12 @@ pub(crate) async fn between(
     };
     let (had, has) = (names(&before), names(&after));
     let mut refusals = after.iter().flat_map(|it| &it.verdict.refusals);
+    let inconclusive = refusals.find(|it| it.is_inconclusive()).map(ToString::to_string);
+    let unscanned = after.iter().flat_map(|it| it.verdict.scan_warnings()).next();
     Ok(Some(Vulnerabilities {
         fixed: had.difference(&has).cloned().collect(),
         brought: has.difference(&had).cloned().collect(),
-        unknown: refusals.find(|it| it.is_about_advisories()).map(ToString::to_string),
+        unknown: inconclusive.or(unscanned.map(ToString::to_string)),
         refused: after.iter().find_map(|it| it.refused.clone()),
     }))
 }

@@ -39,7 +39,7 @@ pub(crate) enum BodyError {
     #[error("the request body is incomplete")]
     Cut,
     /// The budget for buffered bodies is exhausted.
-    #[error("too many requests with bodies are waiting")]
+    #[error("the proxy's request buffer is full")]
     NoRoom,
     /// A trailer was not announced in the headers, which have already been sent to the server.
     #[error("trailers on a body larger than 1 MiB must be declared in the Trailer header")]

@@ -18,7 +18,7 @@ pub struct Summary {
     pub access: Vec<AccessChange>,
     /// The number of items that exist as declared, and are managed from now on.
     pub adopted: usize,
-    /// The undeclared items that are retained because they hold data, named as in `remove`.
+    /// The undeclared items that are retained because they hold data, in the format of the `remove` list.
     pub kept: Vec<String>,
     /// Non-blocking warnings.
     pub warnings: Vec<String>,

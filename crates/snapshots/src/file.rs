@@ -82,7 +82,7 @@ pub enum FileError {
     #[error(transparent)]
     Header(RecordError),
     /// Its key cannot be decrypted.
-    #[error("has a key that cannot be decrypted: {0}")]
+    #[error("cannot be decrypted: cannot unwrap its data key: {0}")]
     KeyStorage(#[from] KeyStorageError),
     /// It was modified after it was written.
     #[error("was changed after it was written")]

@@ -30,6 +30,8 @@ fn pipeline(environments: &str) -> Home {
     home
 }
 
+const WHOLE: [&str; 2] = ["-f", "pipeline.yaml"];
+
 fn render(home: &Home, options: &[&str]) -> Said {
     home.run(&[&["render", "--prerequisites", "terraform"], options].concat())
 }
@@ -42,30 +44,30 @@ fn namespaces(module: &str) -> Vec<&str> {
 #[test]
 fn a_pipeline_is_rendered_whole_or_by_environment() {
     let home = pipeline(ENVIRONMENTS);
-    let whole = render(&home, &[]).done();
+    let whole = render(&home, &WHOLE).done();
     assert_eq!(namespaces(&whole), ["acceptance", "production", "production-rehearsal"]);
     for name in ["\"shop-releases\"", "\"shop_vault_acceptance\"", "\"shop_vault_base\""] {
         assert!(whole.contains(name), "{name}\n{whole}");
     }
-    assert_eq!(render(&home, &["-f", "pipeline.yaml"]).done(), whole);
     let moved =
         ENVIRONMENTS.replace("namespace: acceptance", "context: other, namespace: acceptance");
-    let moved = render(&pipeline(&moved), &[]);
+    let moved = render(&pipeline(&moved), &WHOLE);
     assert!(moved.stdout == whole && moved.stderr.contains("in one project"), "{moved:#?}");
 
     let production = render(&home, &["--environment", "production"]).done();
     assert_eq!(namespaces(&production), ["production", "production-rehearsal"]);
     assert!(production.contains(r#""google_kms_crypto_key" "keys""#), "{production}");
-    assert_eq!(namespaces(&render(&home, &["-f", "vaultyard.yaml"]).done()), ["vault"]);
+    let base = render(&home, &[]);
+    assert!(namespaces(&base.stdout) == ["vault"] && base.stderr.contains("--file"), "{base:#?}");
 }
 
 #[test]
 fn environments_whose_identities_could_be_confused_are_refused() {
     let changed = |to| pipeline(&ENVIRONMENTS.replace("namespace: acceptance", to));
     for (home, options, expected) in [
-        (changed("context: other, namespace: production"), &[][..], "namespace production"),
-        (changed("namespace: production"), &[], "namespace production"),
-        (changed("namspace: acceptance"), &["-f", "pipeline.yaml"], "namspace"),
+        (changed("context: other, namespace: production"), &WHOLE, "namespace production"),
+        (changed("namespace: production"), &WHOLE, "namespace production"),
+        (changed("namspace: acceptance"), &WHOLE, "namspace"),
         (pipeline(ENVIRONMENTS), &["--environment", "staging"], "no environment staging"),
     ] {
         let said = render(&home, options);

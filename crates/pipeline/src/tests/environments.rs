@@ -115,3 +115,14 @@ async fn the_cluster_of_another_pipeline_is_not_adopted() {
     // A cluster that is in the log stays ours, for example after the pipeline is renamed.
     assert!(first.deliver().await.failed.is_empty());
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_release_whose_name_is_not_published_is_applied_and_then_rolled_back() {
+    let fixture = Fixture::new("[{name: production}]");
+    fixture.release("2.7.1").await;
+    let dns = "{zone: example.test, provider: {rfc2136: {server: ns.example.test}}}";
+    let commit = fixture.commit("ann", &format!("{{servers: {{version: 2.7.2}}, dns: {dns}}}"));
+    let failed = fixture.deliver_at(commit).await.unwrap().failed.join("\n");
+    assert!(failed.contains("clients cannot use") && failed.contains("rolled back"), "{failed}");
+    assert_eq!(fixture.calls().last().unwrap(), "production: up 2.7.1");
+}

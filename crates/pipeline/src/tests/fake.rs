@@ -155,6 +155,11 @@ impl ClusterAdmin for FakeAdmin {
         })
     }
 
+    /// The fake has no conditions, so its names are never published.
+    async fn status(&self) -> Result<Status> {
+        unused()
+    }
+
     async fn declared(&self) -> Result<Declared> {
         let (document, version_change) = self.world.borrow().clusters[&self.name].clone();
         Ok(Declared { target: Target::Local, document, former: None, version_change })
@@ -239,10 +244,6 @@ impl ClusterAdmin for FakeAdmin {
     }
 
     async fn locate(&self) -> Result<()> {
-        unused()
-    }
-
-    async fn status(&self) -> Result<Status> {
         unused()
     }
 

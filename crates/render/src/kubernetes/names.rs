@@ -176,7 +176,7 @@ impl Names {
         format!("{}-nodes", self.cluster_wide())
     }
 
-    /// The required audience of service account tokens that log in, which is the URL of the cluster's Service.
+    /// Returns the audience that service account tokens need for login: the URL of the cluster's Service.
     pub fn audience(&self) -> String {
         format!("https://{}", self.service_host())
     }

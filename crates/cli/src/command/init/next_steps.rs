@@ -42,7 +42,8 @@ pub(super) fn describe(values: &Values, directory: &Path, has_git_user: bool) ->
 fn prepare(google: &Google, values: &Values) -> Vec<String> {
     let Google { project, region, .. } = google;
     let mut steps = vec![
-        "vaultyard render --prerequisites terraform --cluster > prerequisites.tf".to_owned(),
+        "vaultyard render --prerequisites terraform --cluster -f pipeline.yaml > prerequisites.tf"
+            .to_owned(),
         format!("tofu init && tofu apply -var project={project} -var region={region}"),
         format!(
             "gcloud container clusters get-credentials vault --project {project} --region {region}"

@@ -15,6 +15,12 @@ use crate::arguments::{Common, PIPELINE, Render, Target, Tool};
 /// Returns the prerequisites of the document, the environment or the pipeline that the arguments select.
 pub(super) fn prerequisites(common: &Common, arguments: &Render) -> Result<Prerequisites, Failure> {
     let Some(file) = pipeline_file(common, arguments) else {
+        // The pipeline is not the default, because its resources have other labels, which Terraform would replace.
+        if arguments.file.is_none() && is_pipeline(&common.pipeline) {
+            eprintln!(
+                "note: this covers one cluster; for all environments, pass --file {PIPELINE}"
+            );
+        }
         let cluster = common.kubernetes_location().document(arguments.file.as_deref())?.cluster;
         let only = Environment { cluster, rehearsals: Vec::new() };
         return Ok(collect(&[only], None, arguments.cluster));
@@ -41,7 +47,7 @@ pub(super) fn pipeline_file<'a>(common: &'a Common, arguments: &'a Render) -> Op
         return is_pipeline(file).then_some(file);
     }
     let is_requested = common.environment.is_some() || common.pipeline != Path::new(PIPELINE);
-    (is_requested || is_pipeline(&common.pipeline)).then_some(&common.pipeline)
+    is_requested.then_some(&common.pipeline)
 }
 
 /// Returns whether the file declares a pipeline, even an invalid one. A pipe is left unread for the document's parser.

@@ -111,7 +111,7 @@ impl Leader {
         let leader = self.name();
         let all = self.ports.server_clients.borrow();
         let client = leader.and_then(|leader| Some(all.get(&leader)?.administrator.clone()));
-        client.ok_or_else(|| Failure::text(Kind::Failed, "the leader has changed"))
+        client.ok_or_else(|| Failure::text(Kind::Failed, "no leader is available"))
     }
 
     async fn new_reader(&self) -> Result<Reader, Failure> {
