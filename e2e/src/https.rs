@@ -20,8 +20,9 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-/// The connect timeout.
-const CONNECT: Duration = Duration::from_secs(5);
+/// The timeout for connecting, as for the TLS handshake of the official Go client. New connections wait for several
+/// seconds while Vaultyard restarts itself.
+const CONNECT: Duration = Duration::from_secs(10);
 /// The response timeout, which is longer than any test proxy holds a request.
 const ANSWER: Duration = Duration::from_secs(300);
 

@@ -2,6 +2,7 @@
 //! of all files run in parallel.
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod advisories;
 mod attestations;
 mod bad_input;
 mod bad_versions;
@@ -46,4 +47,3 @@ mod surroundings;
 mod take_over;
 mod take_place;
 mod vault;
-mod vulnerabilities;

@@ -35,6 +35,7 @@ fn wait_until_told(cluster: &mut Cluster, reason: &str, words: &str) {
     assert!(status.is_ready(), "{status:#?}");
 }
 
+/// Waits two minutes for the reconciler. Tests run in alphabetical order, so others use the cores meanwhile.
 #[test]
 fn a_new_advisory_for_the_running_server_is_reported_with_the_fixed_version() {
     let home = Home::new();
