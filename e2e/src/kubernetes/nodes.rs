@@ -22,8 +22,8 @@ static LOOKING: Mutex<()> = Mutex::new(());
 /// overloaded machine probes fail, and the restarts add more load.
 const BESIDE: usize = 2;
 const REST: f64 = 0.25;
-/// How long CPU usage is sampled.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How long CPU usage is sampled. A shorter pause may only be pods that wait for each other.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Shared or exclusive use of the nodes.
 #[derive(Debug)]

@@ -9,8 +9,8 @@ use vaultyard_e2e::{Status, journal, wait};
 
 /// Timeout for servers to reload a setting that needs no restart. Kubelet must deliver it first.
 const TAKEN_OVER: Duration = Duration::from_secs(150);
-/// Timeout for a version change to start.
-const BEGUN: Duration = Duration::from_secs(60);
+/// Timeout for a version change to start, which includes its plan and the replacement of the controllers.
+const BEGUN: Duration = Duration::from_secs(150);
 /// An invalid duration that prevents servers from starting.
 const BROKEN: &str = "configuration: {max_lease_ttl: nonsense}, ";
 
