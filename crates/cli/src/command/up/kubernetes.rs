@@ -31,8 +31,9 @@ pub(crate) async fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Fai
         if let Some(settings) = &settings {
             interruptible(settings.apply(None, progress)).await?;
         }
+        let cluster = &request.document.cluster;
         let left = arguments.timeout.saturating_sub(applied.took);
-        super::published(&admin, &request.document.cluster, left, progress).await?;
+        super::published(&*common.admin_of(cluster), cluster, left, progress).await?;
         Ok(applied)
     })
     .await?;
