@@ -25,7 +25,8 @@ pub mod protection;
 mod recreate;
 mod rehearsal;
 pub mod removed_plugins;
-pub mod replace;
+mod repair;
+mod restore;
 mod retire;
 mod rollback;
 mod waiting;
@@ -211,12 +212,12 @@ impl ClusterAdmin for Kubernetes {
         self.cluster().await?.annotate(vaultyard_controllers::rollback::ROLLBACK, None).await
     }
 
-    async fn plan_restore(&self, snapshot: &str, _: &Progress) -> Result<RestorePlan> {
-        self.cluster().await?.plan_restore(snapshot).await
+    async fn plan_restore(&self, snapshot: &str, progress: &Progress) -> Result<RestorePlan> {
+        restore::plan(self, snapshot, progress).await
     }
 
     async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<()> {
-        self.cluster().await?.restore(plan, progress).await
+        restore::restore(self, plan, progress).await
     }
 
     async fn plan_destroy(&self, options: DestroyOptions) -> Result<Option<DestroyPlan>> {

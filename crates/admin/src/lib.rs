@@ -12,6 +12,7 @@ mod location;
 mod observation;
 mod plan;
 mod published;
+pub mod repair;
 mod request;
 mod rollback;
 mod rollout_progress;

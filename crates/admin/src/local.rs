@@ -8,6 +8,7 @@ mod import;
 mod observe;
 mod plan;
 mod rekey;
+mod repair;
 mod restore;
 mod rollback;
 mod start;

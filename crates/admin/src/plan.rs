@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use vaultyard_model::Cluster;
+use vaultyard_plan::quorum::Census;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_snapshots::folder::Name;
 
@@ -33,15 +34,27 @@ pub struct RestorePlan {
     pub snapshot: Name,
     /// When it was taken.
     pub taken: String,
-    /// Whether no server has the cluster's data, so that the first one is restored while all are stopped.
+    /// Whether the cluster has no quorum, so that one server is restored and the others join it.
     pub offline: bool,
+    /// The servers, if some of them may still have data although quorum is lost.
+    pub remains: Option<Census>,
 }
 
 impl RestorePlan {
     /// Describes what is lost.
     pub fn warning(&self) -> String {
-        let Self { cluster, snapshot, taken, offline } = self;
-        if *offline {
+        let Self { cluster, snapshot, taken, offline, remains } = self;
+        if let Some(census) = remains {
+            let newer = census.survivor().map(|it| {
+                format!(" `vaultyard recover` would keep the data of {} instead.", it.name)
+            });
+            format!(
+                "The cluster \"{cluster}\" has lost quorum ({census}). This discards the data of all servers and \
+                 restores the snapshot {snapshot}. Everything written after {taken} is lost. On Kubernetes, the volume \
+                 of a pod that does not respond is deleted.{}",
+                newer.unwrap_or_default()
+            )
+        } else if *offline {
             format!(
                 "No server has data of the cluster \"{cluster}\". This stops the servers and restores the snapshot \
                  {snapshot} on the first one. Everything written after {taken} is lost, and any data of another \

@@ -80,6 +80,8 @@ pub(crate) mod tests {
             role: if sealed == Some(false) { Role::Standby } else { Role::None },
             voter: None,
             applied_index: None,
+            last_index: None,
+            damaged: false,
             certificate: None,
             image: None,
             last_end: None,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use vaultyard_plan::repair::RepairStep;
 
 /// The endpoint that applies a new document.
 pub const CHANGE: &str = "/v1/change";
@@ -30,6 +31,18 @@ pub const PROGRAM: &str = "/v1/program";
 /// The endpoint that performs a step of a CA rotation. The process then re-executes itself, so that all its components
 /// trust the right CAs.
 pub const AUTHORITY: &str = "/v1/authority";
+
+/// The endpoint that performs a [`Repair`].
+pub const REPAIR: &str = "/v1/repair";
+
+/// A request for one step of `recover`, `replace` or `compact`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Repair {
+    /// The server to act on.
+    pub server: String,
+    /// The step to perform.
+    pub step: RepairStep,
+}
 
 /// The Vaultyard instance that runs a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

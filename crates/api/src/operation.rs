@@ -5,6 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::Repair;
 use crate::object::VaultCluster;
 
 /// The annotation that holds the request.
@@ -54,6 +55,8 @@ pub enum Work {
     },
     /// Re-encrypt the shares with the document's encryption.
     Rewrap,
+    /// Perform a step of `recover` or `compact` on one server.
+    Repair(Repair),
 }
 
 impl Work {
@@ -61,7 +64,10 @@ impl Work {
     pub fn needs_approval(&self) -> bool {
         matches!(
             self,
-            Self::RestoreSnapshot { .. } | Self::DeleteSnapshot { .. } | Self::Rekey { .. }
+            Self::RestoreSnapshot { .. }
+                | Self::DeleteSnapshot { .. }
+                | Self::Rekey { .. }
+                | Self::Repair(_)
         )
     }
 
@@ -73,7 +79,7 @@ impl Work {
             | Self::RestoreSnapshot { name }
             | Self::ImportSnapshot { name }
             | Self::DeleteSnapshot { name } => Some(name),
-            Self::TakeSnapshot | Self::Rekey { .. } | Self::Rewrap => None,
+            Self::TakeSnapshot | Self::Rekey { .. } | Self::Rewrap | Self::Repair(_) => None,
         }
     }
 }

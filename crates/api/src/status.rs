@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use vaultyard_model::status;
 use vaultyard_plan::proposal::Expected;
+use vaultyard_plan::quorum::{self, Census, Member, Presence};
 
 use crate::control::Record;
 use crate::phase::{Phase, Role};
@@ -61,6 +62,12 @@ pub struct Server {
     pub voter: Option<bool>,
     /// The highest raft index that it has applied.
     pub applied_index: Option<u64>,
+    /// The highest index in its raft log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_index: Option<u64>,
+    /// Whether it cannot start because its storage is damaged.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub damaged: bool,
     /// The certificate that it serves.
     pub certificate: Option<Certificate>,
     /// Its image, on Kubernetes.
@@ -113,6 +120,21 @@ impl Status {
     /// Returns the name of the leader, if there is one.
     pub fn leader(&self) -> Option<&str> {
         self.servers.iter().find(|it| it.role == Role::Leader).map(|it| it.name.as_str())
+    }
+
+    /// Returns the `Quorum` condition if quorum is lost.
+    pub fn lost_quorum(&self) -> Option<&Condition> {
+        self.conditions.iter().find(|condition| condition.kind == quorum::CONDITION)
+    }
+
+    /// Returns what is known about each server's data.
+    pub fn census(&self) -> Census {
+        let member = |server: &Server| Member {
+            name: server.name.clone(),
+            presence: Presence::new(server.initialized, server.sealed, server.damaged),
+            last_index: server.last_index,
+        };
+        Census(self.servers.iter().map(member).collect())
     }
 
     /// Returns the `RolledOut` condition if a rollout is in progress.
@@ -183,6 +205,8 @@ impl From<&status::ServerStatus> for Server {
             role: server.role.into(),
             voter: server.voter,
             applied_index: server.applied_index,
+            last_index: server.last_index,
+            damaged: server.damaged,
             certificate: server.certificate.as_ref().map(|certificate| Certificate {
                 serial: certificate.serial.clone(),
                 not_after: certificate.not_after.to_string(),

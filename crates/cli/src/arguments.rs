@@ -7,6 +7,7 @@ mod help;
 pub(crate) mod images;
 mod init;
 mod keys;
+pub(crate) mod repair;
 pub(crate) mod settings;
 mod snapshots;
 
@@ -202,20 +203,12 @@ operations namespace.")]
 To upgrade Vaultyard itself, replace its binary and then run this command. The servers keep running, and new \
 connections wait until the switch is complete. On Kubernetes, run `up` with the new image instead.")]
     Restart,
-    /// Replace the lost volume of a server with a new one (Kubernetes)
-    #[command(after_help = "\
-Use this when a node or zone is permanently lost. The other servers must have quorum and include the leader.
-
-Example:
-  vaultyard replace vault-2 --target kubernetes")]
-    Replace {
-        /// The server whose volume to replace
-        #[arg(value_name = "SERVER")]
-        server: String,
-        /// Skip the confirmation prompt by giving the cluster's name
-        #[arg(long, value_name = "NAME")]
-        yes: Option<String>,
-    },
+    /// Rebuild lost quorum from a surviving server
+    Recover(repair::Recover),
+    /// Delete the storage of one server, and rebuild it from the leader
+    Replace(repair::Replace),
+    /// Shrink the servers' raft files
+    Compact(repair::Compact),
     /// Delete the cluster; for a local cluster, also delete its data and keys
     #[command(after_help = "\
 On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass --volumes and --keys.")]

@@ -22,7 +22,7 @@ mod logs;
 mod plan;
 mod plugins;
 mod render;
-mod replace;
+mod repair;
 mod restart;
 mod run;
 mod settings;
@@ -95,14 +95,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Down { all: true }, _) => wait(delivery::down(common)),
         (Command::Restart, Local) => wait(restart::run(common)),
         (Command::Restart, Kubernetes) => local_only("restart"),
-        (Command::Replace { .. }, Local) => {
-            let what = "`replace` supports only clusters on Kubernetes";
-            Err(Failure::text(Kind::BadInput, what)
-                .hint("on this machine, a server that has lost its data rejoins automatically"))
-        }
-        (Command::Replace { server, yes }, Kubernetes) => {
-            wait(replace::run(common, &server, yes.as_deref()))
-        }
+        (Command::Recover(recover), _) => wait(repair::recover(common, &recover)),
+        (Command::Replace(replace), _) => wait(repair::replace(common, &replace)),
+        (Command::Compact(compact), _) => wait(repair::compact(common, &compact)),
         (Command::Destroy(destroy), _) => wait(destroy::run(common, &destroy)),
         (Command::Keys(keys), Local) => wait(keys::local::run(common, &keys)),
         (Command::Keys(keys), Kubernetes) => wait(keys::kubernetes::run(common, &keys)),

@@ -4,6 +4,7 @@ use vaultyard_admin::images::ImageOptions;
 use vaultyard_admin::kubernetes::Kubernetes;
 use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use vaultyard_admin::local::Local;
+use vaultyard_admin::repair::{self, ServerAdmin};
 use vaultyard_admin::{Caller, ClusterAdmin, DELIVERY_VARIABLE, KubernetesLocation, Location};
 use vaultyard_model::Cluster;
 use vaultyard_runtime::failure::Failure;
@@ -27,6 +28,11 @@ impl Common {
     /// Returns the selected cluster, on either target.
     pub(crate) fn admin(&self) -> Box<dyn ClusterAdmin> {
         vaultyard_admin::open(&self.location(), caller())
+    }
+
+    /// Returns the servers of the selected cluster, on either target.
+    pub(crate) fn server_admin(&self) -> Box<dyn ServerAdmin> {
+        repair::open(&self.location(), caller())
     }
 
     /// Returns the cluster that a document declares, even if `--namespace` is not given and there are several.

@@ -1,6 +1,7 @@
 //! Runs the operations that users request from the unsealers, and lists the snapshots available to this pod.
 
 mod recovery;
+mod repair;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,6 +14,7 @@ use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 use vaultyard_api::Listed;
 use vaultyard_api::operation::{Operation, Phase, Progress, Work, written};
+use vaultyard_engine::watcher::Looks;
 use vaultyard_keys::envelope::Header as Keys;
 use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_keys::rekey::{Ports, Wanted, reinstate, rekey, rewrap};
@@ -54,6 +56,8 @@ pub(crate) struct OperationReconciler {
     pub(crate) restore_tests: Arc<RestoreTests>,
     /// The host of this pod's server.
     pub(crate) host: PodHost,
+    /// Requests a fresh observation of all servers.
+    pub(crate) looks: Looks,
     /// The snapshots on this pod's volume and in the remote store.
     pub(crate) kept: watch::Sender<Option<Vec<Listed>>>,
     /// The last listing of the snapshots.
@@ -96,12 +100,16 @@ impl Reconciler for OperationReconciler {
 
 impl OperationReconciler {
     /// Returns whether this pod runs the operation. A snapshot on a volume is read in that pod. Everything else runs in
-    /// the leader's pod, or in the first pod if the work needs no leader and there is none.
+    /// the leader's pod. Without a leader, any pod verifies a snapshot, and the first pod restores it.
     fn is_mine(&self, work: &Work) -> bool {
+        if let Work::Repair(repair) = work {
+            return repair.server == self.leader_access.server.as_str();
+        }
         let leaderless =
             matches!(work, Work::VerifySnapshot { .. }) && self.leader_access.leader().is_none();
         let leads = self.leader_access.leads()
-            || self.leader_access.server.initialises() && (leaderless || self.is_lost());
+            || leaderless
+            || self.leader_access.server.initialises() && self.is_lost();
         let Some(name) = work.snapshot() else { return leads };
         let kept = self.kept.borrow();
         let kept = kept.iter().flatten().find(|kept| kept.name == name);
@@ -189,6 +197,7 @@ impl OperationReconciler {
                 self.rekey(Wanted { shares: *shares, threshold: *threshold }, now).await
             }
             Work::Rewrap => self.rewrap(now).await,
+            Work::Repair(repair) => self.repair(repair.step).await,
         };
         let (phase, message, result) = match done {
             Ok(result) => (Phase::Succeeded, None, Some(result)),

@@ -384,12 +384,14 @@ impl PodPorts {
         running.start(&reconcilers::DEPARTURES, server, departures, declared.clone());
         let (operation_in, operation) = watch::channel(None);
         let (kept_in, kept_snapshots) = watch::channel(None);
+        let (looks, looks_asked) = Looks::new();
         let operations = OperationReconciler {
             leader_access,
             declared: declared.clone(),
             progress_tx: operation_in,
             restore_tests,
             host: host.clone(),
+            looks: looks.clone(),
             kept: kept_in,
             looked: None,
         };
@@ -419,7 +421,6 @@ impl PodPorts {
             proxy_leader: None,
         };
         let key_beside_data = ports.encryption.describe().key_beside_data;
-        let (looks, looks_asked) = Looks::new();
         unsealer_api.begin(Begun {
             key_beside_data,
             observed: observed.clone(),

@@ -28,6 +28,8 @@ fn full_status() -> ClusterStatus {
         role: serde_json::from_value("leader".into()).unwrap(),
         voter: Some(true),
         applied_index: Some(1),
+        last_index: Some(1),
+        damaged: true,
         certificate: Some(Certificate { serial: text(), not_after: text() }),
         image: Some(text()),
         last_end: Some(LastEnd { at: text(), reason: text() }),

@@ -47,6 +47,7 @@ use crate::control;
 use crate::control::server::Desk;
 use crate::error::DaemonError;
 use crate::members::Members;
+use crate::server_repair::Repairer;
 
 /// The timeout for a reconciler to finish its current round. Initialising takes up to 9 s.
 const LAST_ROUND: Duration = Duration::from_secs(30);
@@ -145,15 +146,6 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     let channels =
         Channels::new(target_ports.cluster().clone(), replica_count(target_ports.layout()));
     let (change, changes) = mpsc::channel(1);
-    let desk = Desk {
-        status: channels.status.subscribe(),
-        records: [channels.published.subscribe(), channels.records.subscribe()],
-        proxy: Some(listeners.proxy.handle.clone()),
-        end: channels.end.clone(),
-        change: Some(change),
-        authority: Some(target_ports.prepared.known()),
-        program: control::server::own_program(),
-    };
     let changer = Changer {
         known: target_ports.prepared.known(),
         binaries: target_ports.prepared.binaries.clone(),
@@ -171,13 +163,30 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     let conditions = Conditions(channels.status.subscribe());
     registry.sub_registry_with_prefix("vaultyard").register_collector(Box::new(conditions));
     lasting.spawn(metrics::serve(listeners.metrics, registry));
-    lasting.spawn(control::server::serve(control, desk));
     let (mut servers, mut supervisors) = (BTreeMap::new(), JoinSet::new());
     start_servers(&target_ports, &mut servers, &mut supervisors);
     let (looks, asked) = Looks::new();
     let members = members(&target_ports, &servers, looks);
     let mut cluster_reconcilers =
         ClusterReconcilers::start(&target_ports, members, &channels, clients)?;
+    let repairer = Repairer {
+        members: cluster_reconcilers.members.subscribe(),
+        cluster: channels.cluster.subscribe(),
+        key_storage: target_ports.key_storage.clone(),
+        proxy: listeners.proxy.handle.clone(),
+        running: Arc::default(),
+    };
+    let desk = Desk {
+        status: channels.status.subscribe(),
+        records: [channels.published.subscribe(), channels.records.subscribe()],
+        proxy: Some(listeners.proxy.handle.clone()),
+        end: channels.end.clone(),
+        change: Some(change),
+        authority: Some(target_ports.prepared.known()),
+        repairer: Some(repairer),
+        program: control::server::own_program(),
+    };
+    lasting.spawn(control::server::serve(control, desk));
     let tasks = Tasks {
         server_reconcilers: JoinSet::new(),
         cluster_reconcilers: std::mem::take(&mut cluster_reconcilers.running.tasks),

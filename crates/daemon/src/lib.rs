@@ -30,6 +30,7 @@ pub mod rollout;
 pub mod rotation;
 pub mod run;
 pub mod seal;
+mod server_repair;
 pub mod settings;
 pub mod snapshots;
 pub mod state;

@@ -40,7 +40,7 @@ use crate::address::Address;
 use crate::error::DaemonError;
 
 /// Returns whether the cluster's data is lost; see [`loss::is_lost`].
-async fn is_lost(known: &LocalState, status: &api::Status) -> Result<bool, Failure> {
+pub async fn is_lost(known: &LocalState, status: &api::Status) -> Result<bool, Failure> {
     let mut servers = Vec::new();
     for (server, client) in &login::clients(known)? {
         let state = client.health().await.ok().map(|health| health.state);
@@ -51,13 +51,9 @@ async fn is_lost(known: &LocalState, status: &api::Status) -> Result<bool, Failu
 }
 
 /// Records data loss until the next `up`, since it cannot be detected once the servers are stopped.
-pub async fn note_loss(known: &LocalState, status: &api::Status) -> Result<bool, Failure> {
-    let lost = is_lost(known, status).await?;
-    if lost {
-        let folder = known.state.paths().recovery();
-        std::fs::create_dir_all(&folder).map_err(cannot("create", &folder))?;
-    }
-    Ok(lost)
+pub fn note_loss(known: &LocalState) -> Result<(), Failure> {
+    let folder = known.state.paths().recovery();
+    std::fs::create_dir_all(&folder).map_err(cannot("create", &folder))
 }
 
 /// Returns whether data loss is recorded.

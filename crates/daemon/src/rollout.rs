@@ -155,7 +155,7 @@ impl Rollout for LocalRollout {
         // Exclude the old leader from the proxy, so that requests wait for the new one.
         let _excluded = if leads { self.proxy.exclude(server) } else { None };
         if leads {
-            self.step("drain", self.drain(server)).await;
+            self.step("drain", drain(&self.proxy, server)).await;
         }
         // The successor may have failed during the drain, or leadership may have moved.
         let seen = self.fresh().await;
@@ -333,16 +333,16 @@ impl LocalRollout {
         let kept = self.known().state.keep_version_change(&led);
         kept.map_err(|error| refused("record that the new version is the leader", chain(&error)))
     }
+}
 
-    /// Waits until no request is in flight. New requests wait for a leader.
-    async fn drain(&self, server: &ServerName) {
-        let drain = self.proxy.drain(IN_FLIGHT).await;
-        let left = drain.counts().in_flight;
-        if left > 0 {
-            warn!(%server, left, "requests are still in flight after {IN_FLIGHT:?}");
-        }
-        drain.release();
+/// Waits until no request is in flight. New requests wait for a leader.
+pub(crate) async fn drain(proxy: &Handle, server: &ServerName) {
+    let drain = proxy.drain(IN_FLIGHT).await;
+    let left = drain.counts().in_flight;
+    if left > 0 {
+        warn!(%server, left, "requests are still in flight after {IN_FLIGHT:?}");
     }
+    drain.release();
 }
 
 fn refused(what: &str, why: String) -> HostError {

@@ -6,6 +6,7 @@ use tokio::time::timeout;
 use vaultyard_api as api;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::status::{Phase, Status};
+use vaultyard_plan::quorum::DATA_LOST;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::milestones::MilestoneTracker;
 use vaultyard_runtime::progress::Progress;
@@ -21,10 +22,16 @@ pub enum Outcome {
     Stop,
     /// The cluster is not ready, but has a leader and serves clients, so it keeps running.
     Degraded(Failure),
+    /// The cluster has lost quorum. It keeps running, because `recover` and `snapshot restore` need the servers.
+    QuorumLost(String),
 }
 
 /// Returns the outcome of a wait that has failed.
 fn not_ready(assembly: &Assembly, failure: Failure) -> Result<Outcome, Failure> {
+    let status = assembly.channels.status.borrow().as_ref().map(api::Status::from);
+    if let Some(lost) = status.as_ref().and_then(api::Status::lost_quorum) {
+        return Ok(Outcome::QuorumLost(lost.message.clone()));
+    }
     let seen = assembly.channels.observed.borrow();
     match seen.as_ref().and_then(Observed::leader) {
         Some(_) => Ok(Outcome::Degraded(failure)),
@@ -52,13 +59,17 @@ pub async fn until_ready(
         loop {
             let now = status.borrow_and_update().clone();
             if let Some(now) = now {
-                for milestone in tracker.news(&api::Status::from(&now)) {
+                let summary = api::Status::from(&now);
+                for milestone in tracker.news(&summary) {
                     progress.done(milestone);
                 }
                 progress.waiting(&now.reason);
                 match now.phase {
                     Phase::Ready => return Ok(Outcome::Ready(Box::new(now))),
                     Phase::Failed => return Err(failed(DaemonError::GaveUp(now.reason))),
+                    _ if summary.lost_quorum().is_some_and(|it| it.reason == DATA_LOST) => {
+                        return Ok(Outcome::QuorumLost(now.reason));
+                    }
                     _ => {}
                 }
             }

@@ -1,5 +1,6 @@
 //! Supervises one server's process: starts it, and restarts it when it exits.
 
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,11 +37,16 @@ enum Command {
     RestartProcess(u32, Signal, String),
     /// Stop the process, remove its data and start it again.
     Wipe,
+    /// Stop the process, change its files and start it again.
+    Edit(Edit),
     /// Send SIGHUP, unless the process is too young for it.
     Reload,
     /// Stop the process and the supervisor.
     Stop(Signal),
 }
+
+/// A change to the files of a stopped server.
+type Edit = Box<dyn FnOnce() -> io::Result<()> + Send>;
 
 type Reply = oneshot::Sender<Result<(), HostError>>;
 
@@ -178,6 +184,10 @@ impl Supervisor {
                 self.end(running, Signal::Kill).await;
                 (self.launcher.remove_data(&self.server).await, Some(End::Asked))
             }
+            Command::Edit(edit) => {
+                self.end(running, Signal::Kill).await;
+                (self.edit(edit).await, Some(End::Asked))
+            }
             Command::Stop(signal) => {
                 end(running, signal).await;
                 (Ok(()), Some(End::Stopped))
@@ -224,6 +234,7 @@ impl Supervisor {
                         Command::Wipe => {
                             (self.launcher.remove_data(&self.server).await, Some(true))
                         }
+                        Command::Edit(edit) => (self.edit(edit).await, Some(true)),
                         Command::Stop(_) => (Ok(()), Some(false)),
                     };
                     answer.send(result).ok();
@@ -233,6 +244,11 @@ impl Supervisor {
                 }
             }
         }
+    }
+
+    async fn edit(&self, edit: Edit) -> Result<(), HostError> {
+        let edited = tokio::task::spawn_blocking(edit).await.map_err(io::Error::other).flatten();
+        edited.map_err(|error| self.error("change the data of", &error.to_string()))
     }
 
     /// Returns the free space on the server's disk, in bytes.
@@ -292,6 +308,17 @@ impl Supervised {
     /// [`HostError`] if the supervisor has exited.
     pub async fn stop(&self, signal: Signal) -> Result<(), HostError> {
         self.send_command(Command::Stop(signal), "stop").await
+    }
+
+    /// Kills the process, runs `edit`, and starts the server again.
+    ///
+    /// # Errors
+    /// [`HostError`] if `edit` fails or the supervisor has exited.
+    pub async fn edit(
+        &self,
+        edit: impl FnOnce() -> io::Result<()> + Send + 'static,
+    ) -> Result<(), HostError> {
+        self.send_command(Command::Edit(Box::new(edit)), "change the data of").await
     }
 
     async fn send_command(&self, command: Command, what: &str) -> Result<(), HostError> {

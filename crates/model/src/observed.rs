@@ -164,6 +164,9 @@ pub struct LastEnd {
     pub at: Timestamp,
 }
 
+/// The words in an [`Exit::reason`] or a [`ProcessSeen::Waits`] that show that a server cannot use its data.
+pub const DAMAGED_STORAGE: &str = "damaged storage";
+
 /// How a process exited.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Exit {

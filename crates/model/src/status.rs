@@ -84,6 +84,10 @@ pub struct ServerStatus {
     pub voter: Option<bool>,
     /// The highest raft index it has applied.
     pub applied_index: Option<u64>,
+    /// The highest index in its raft log.
+    pub last_index: Option<u64>,
+    /// Whether it cannot start because its storage is damaged.
+    pub damaged: bool,
     /// The certificate it serves.
     pub certificate: Option<CertificateStatus>,
     /// The image, on targets that have images.

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_model::duration::Short;
-use vaultyard_model::observed::{Exit, LastEnd, Observed, Probe, ProcessSeen, ServerSeen, State};
+use vaultyard_model::observed::{
+    DAMAGED_STORAGE, Exit, LastEnd, Observed, Probe, ProcessSeen, ServerSeen, State,
+};
 use vaultyard_model::{ServerName, Version};
 
 /// One reason why a server is unhealthy.
@@ -74,6 +76,16 @@ pub enum HealthIssue {
 }
 
 impl HealthIssue {
+    /// Returns whether the server cannot start because its storage is damaged.
+    pub fn is_damage(&self) -> bool {
+        let reason = match self {
+            Self::Ended { exit, .. } | Self::Restarting(exit) => exit.reason.as_ref(),
+            Self::Held(why) => Some(why),
+            _ => None,
+        };
+        reason.is_some_and(|reason| reason.contains(DAMAGED_STORAGE))
+    }
+
     /// Returns whether this issue prevents the server from taking over as leader.
     pub fn bars_service(&self) -> bool {
         match self {

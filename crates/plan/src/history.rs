@@ -18,6 +18,8 @@ pub struct History {
     pub in_service: bool,
     /// When the cluster became leaderless despite an unsealed quorum.
     pub leaderless_since: Option<Duration>,
+    /// When the cluster became leaderless without an unsealed quorum.
+    pub without_quorum_since: Option<Duration>,
     /// The server processes that run on this machine.
     pub processes: BTreeMap<ServerName, Process>,
     /// Consecutive times each server was killed before its first response.
@@ -47,6 +49,8 @@ impl History {
     pub fn after(mut self, seen: &Observed, quorum: usize) -> Self {
         let leaderless = seen.leader().is_none() && seen.unsealed() >= quorum;
         self.leaderless_since = leaderless.then(|| self.leaderless_since.unwrap_or(seen.uptime));
+        self.without_quorum_since = (seen.leader().is_none() && !leaderless)
+            .then(|| self.without_quorum_since.unwrap_or(seen.uptime));
         let before = std::mem::take(&mut self.processes);
         for (server, of_it) in &seen.servers {
             let Some(pid) = of_it.pid() else { continue };

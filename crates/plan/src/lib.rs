@@ -10,6 +10,9 @@
 //! | [`health_issue`] | each server's health issues |
 //! | [`reconcilers`] | which reconcilers exist, and how each is reported |
 //! | [`status`] | the phase, its reason and the conditions |
+//! | [`quorum`] | whether quorum is lost, and which server can rebuild it |
+//! | [`repair`] | when a step may change a server's data |
+//! | [`compaction`] | the next step of a compaction |
 //! | [`change`] | which document changes an existing cluster rejects |
 //! | [`production`] | why a cluster is not ready for production |
 //! | [`proposal`] | how a document change would affect running servers |
@@ -19,13 +22,16 @@
 //! | [`shutdown`] | the order in which servers are stopped |
 
 pub mod change;
+pub mod compaction;
 pub mod health_issue;
 pub mod history;
 pub mod plugins;
 pub mod production;
 pub mod proposal;
+pub mod quorum;
 pub mod reached;
 pub mod reconcilers;
+pub mod repair;
 pub mod restart;
 pub mod rollback_class;
 pub mod rollout;

@@ -16,6 +16,7 @@ use vaultyard_model::{Cluster, ServerName};
 use crate::health_issue::{self, ExitText, HealthIssue};
 use crate::history::History;
 use crate::production;
+use crate::quorum::{self, Census, Member};
 use crate::reconcilers::{self, Reports};
 use crate::versions;
 use crate::watchdog;
@@ -57,13 +58,18 @@ pub fn compose(input: Input<'_>) -> Status {
     let unsealers = input.reconcilers.waiting(&reconcilers::UNSEALER);
     let server = |site| server(site, &input, unsealers.get(&site.name));
     let servers: Vec<ServerStatus> = input.sites.iter().map(server).collect();
-    let (phase, reason) = phase(&input, &servers);
+    let lost = lost_quorum(&input, &servers);
+    let (phase, reason) = match (phase(&input, &servers), &lost) {
+        ((Phase::Upgrading, _), Some(lost)) => (Phase::Degraded, lost.message.clone()),
+        ((phase, _), Some(lost)) if phase != Phase::Failed => (phase, lost.message.clone()),
+        (phase, _) => phase,
+    };
     let controllers = input.reconcilers.controllers().into_iter();
     Status {
         name: input.cluster.name.clone(),
         target: input.target,
         phase,
-        conditions: conditions(phase, &reason, &input),
+        conditions: conditions(phase, &reason, &input).into_iter().chain(lost).collect(),
         reason,
         address: input.url,
         servers,
@@ -71,11 +77,24 @@ pub fn compose(input: Input<'_>) -> Status {
     }
 }
 
+/// Returns the `Quorum` condition, which is present only while quorum is lost.
+fn lost_quorum(input: &Input<'_>, servers: &[ServerStatus]) -> Option<Condition> {
+    let lasted = input.seen.uptime.saturating_sub(input.history.without_quorum_since?);
+    if input.stopped || input.cluster.servers.bucket.is_some() || lasted < quorum::LOST_AFTER {
+        return None;
+    }
+    Census(servers.iter().map(Member::from).collect()).condition()
+}
+
 fn server(site: &Site, input: &Input<'_>, unsealer: Option<&Waiting>) -> ServerStatus {
     let seen = input.seen.servers.get(&site.name);
     let state = seen.and_then(ServerSeen::state);
     let lacks = health_issue::for_server(&site.name, input.seen, &input.cluster.servers.version);
     let mut why: Vec<String> = lacks.iter().map(HealthIssue::to_string).collect();
+    let damaged = lacks.iter().any(HealthIssue::is_damage);
+    if damaged && input.seen.leader().is_some() {
+        why.push(format!("run `vaultyard replace {}` to rebuild it from the leader", site.name));
+    }
     why.extend(seen.and_then(|seen| starved(seen, input.seen.at)));
     if let Probe::Failing { leader, error, .. } = &input.seen.probe
         && *leader == site.name
@@ -97,6 +116,9 @@ fn server(site: &Site, input: &Input<'_>, unsealer: Option<&Waiting>) -> ServerS
         },
         voter: input.seen.voter(&site.name),
         applied_index: seen.and_then(|seen| seen.raft.as_ref()).map(|raft| raft.applied),
+        // Despite its name, `raft_committed_index` is the last index of the server's log.
+        last_index: seen.and_then(|seen| seen.raft.as_ref()).map(|raft| raft.committed),
+        damaged,
         certificate: input.certificates.get(&site.name).cloned(),
         image: None,
         last_end: seen

@@ -5,6 +5,7 @@
 
 use jiff::Timestamp;
 use serde_json::Value as Json;
+use vaultyard_model::observed::DAMAGED_STORAGE;
 
 /// The cause of an exit, according to the log.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -26,10 +27,30 @@ const NOISE: [&str; 3] =
 pub fn exit_reason(log: &str) -> LastWords {
     let panic = log.lines().find(|line| is_panic(line)).map(str::to_owned);
     let reason = panic.or_else(|| log.lines().rev().find_map(failure));
+    let reason = reason.map(|reason| match is_damage(&reason, log) {
+        true => format!("{DAMAGED_STORAGE}: {reason}"),
+        false => reason,
+    });
     LastWords {
         reason: reason.as_deref().map(one_line),
         no_space: log.contains("no space left on device"),
     }
+}
+
+/// The errors of bbolt for a file that is not a valid database (`errors/errors.go` and `db.go` in etcd-io/bbolt).
+const INVALID_DATABASE: [&str; 4] =
+    ["invalid database", "checksum error", "version mismatch", "file size too small"];
+
+/// Returns whether the server exited because of a corrupt database file. bbolt validates only the first two pages, and
+/// panics or faults on any other damage.
+fn is_damage(reason: &str, log: &str) -> bool {
+    if !is_panic(reason) {
+        return reason.contains("storage of type raft")
+            && INVALID_DATABASE.iter().any(|error| reason.contains(error));
+    }
+    // The first stack trace is that of the goroutine that failed.
+    let stack = log.split("\ngoroutine ").nth(1).unwrap_or_default();
+    stack.contains("go.etcd.io/bbolt") && !reason.contains("memory")
 }
 
 /// Returns why the server exited, if its log shows that.
@@ -92,6 +113,25 @@ fn plain_failure(line: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The logs are those of OpenBao 2.7.2 with overwritten and truncated database files.
+    #[test]
+    fn a_corrupt_database_is_distinguished_from_other_failures() {
+        let stack = |frame: &str| format!("\n\ngoroutine 26 [running]:\n{frame}(0x7fcb)\n");
+        let bbolt = stack("go.etcd.io/bbolt/internal/common.(*Page).FastCheck");
+        let start = "error initializing storage of type raft: failed to create fsm: failed to open bolt file";
+        for (log, damaged) in [
+            (format!("{start}: invalid database"), true),
+            (format!("panic: assertion failed: Page expected to be: 33{bbolt}"), true),
+            (format!("unexpected fault address 0x7f39\nfatal error: fault{bbolt}"), true),
+            (format!("{start}: timeout"), false),
+            (format!("fatal error: runtime: out of memory{bbolt}"), false),
+            (format!("panic: index out of range{}{bbolt}", stack("main.main")), false),
+        ] {
+            let reason = exit_reason(&log).reason.unwrap();
+            assert_eq!(reason.starts_with(DAMAGED_STORAGE), damaged, "{reason}");
+        }
+    }
 
     fn reason(log: &str) -> Option<String> {
         exit_reason(log).reason

@@ -24,6 +24,7 @@ pub mod progress;
 pub mod proxy;
 pub mod reconcilers;
 pub mod rehearsal;
+pub mod repair;
 pub mod restore_test;
 pub mod rollback;
 pub mod settings;

@@ -6,6 +6,7 @@
 
 pub mod addresses;
 pub mod binaries;
+pub mod fence;
 mod files;
 pub mod launcher;
 pub mod lock;

@@ -6,10 +6,11 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 
 use vaultyard_durable as durable;
+use vaultyard_model::observed::DAMAGED_STORAGE;
 use vaultyard_model::{Secret, ServerName};
 
-use crate::files;
 use crate::state::paths::ServerFolder;
+use crate::{fence, files};
 
 /// The mode of certificates, which are not secret. The directory is private regardless.
 const PUBLIC: u32 = 0o644;
@@ -51,8 +52,7 @@ pub enum ServerFilesError {
     },
     /// The data belongs to another server. This one would run and unseal, but never take part in the cluster.
     #[error(
-        "the data in {} belongs to {found}, not to {wanted}; move it away so that the server \
-         rejoins, or restore the right data",
+        "{DAMAGED_STORAGE}: the data in {} belongs to {found}, not to {wanted}",
         path.display()
     )]
     OtherNode {
@@ -63,10 +63,17 @@ pub enum ServerFilesError {
         /// The expected owner.
         wanted: ServerName,
     },
+    /// The data is older than the last `recover`. With it, servers could form a second cluster.
+    #[error("{DAMAGED_STORAGE}: the data in {} predates the recovery of {recovery:.0}", path.display())]
+    Fenced {
+        /// The data directory.
+        path: PathBuf,
+        /// The time of the recovery.
+        recovery: jiff::Timestamp,
+    },
     /// Part of the data is missing. The server would appear to be new.
     #[error(
-        "the data in {} is incomplete: raft/ exists but vault.db does not; restore it, or move \
-         the whole directory away so that the server rejoins",
+        "{DAMAGED_STORAGE}: the data in {} is incomplete: raft/ exists but vault.db does not",
         path.display()
     )]
     Incomplete {
@@ -167,6 +174,13 @@ fn own_data(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFile
     if !database && path.join("raft").exists() {
         return Err(ServerFilesError::Incomplete { path });
     }
+    let missed = match database {
+        true => fence::missed(folder),
+        false => fence::admit(folder, &path).map(|()| None),
+    };
+    if let Some(recovery) = missed.map_err(ServerFilesError::unusable(path.clone()))? {
+        return Err(ServerFilesError::Fenced { path, recovery });
+    }
     let mark = folder.data_owner();
     let owner = durable::read(&mark).map_err(ServerFilesError::unusable(mark.clone()))?;
     let owner = owner.map(|name| String::from_utf8_lossy(&name).trim().to_owned());
@@ -201,6 +215,7 @@ pub fn remove_data(folder: &ServerFolder) -> Result<(), ServerFilesError> {
 /// # Errors
 /// [`ServerFilesError::Unusable`]; the call can be repeated while `from` still has the data.
 pub fn take_data(from: &ServerFolder, to: &ServerFolder) -> Result<(), ServerFilesError> {
+    fence::admit(to, &from.data()).map_err(ServerFilesError::unusable(from.data()))?;
     remove_data(to)?;
     let folder = to.path();
     durable::make_private_folder(folder).map_err(ServerFilesError::unusable(folder.to_owned()))?;

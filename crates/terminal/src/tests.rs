@@ -30,6 +30,8 @@ fn server(index: usize, zones: usize) -> Server {
         role: if index == 0 { Role::Leader } else { Role::Standby },
         voter: Some(true),
         applied_index: Some(1_234),
+        last_index: Some(1_234),
+        damaged: false,
         certificate: Some(Certificate {
             serial: format!("0{index}"),
             not_after: "2026-03-31T06:00:00Z".to_owned(),

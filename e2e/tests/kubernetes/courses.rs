@@ -7,7 +7,9 @@ use std::time::Instant;
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 
 use crate::changes::volumes;
-use crate::{controllers, drift, first_run, keys, kills, neighbours, permissions, pods, safety};
+use crate::{
+    controllers, drift, first_run, keys, kills, neighbours, permissions, pods, recovery, safety,
+};
 
 /// Runs one scenario and prints its name and duration.
 #[track_caller]
@@ -61,5 +63,6 @@ fn scenarios_with_the_default_document() {
         drift::edited_and_deleted_objects_are_restored_and_an_invalid_document_changes_none,
     );
     goes_through(&cluster, safety::a_leader_that_cannot_write_its_audit_file_hands_over);
+    goes_through(&cluster, recovery::lost_quorum_is_recovered);
     goes_through(&cluster, first_run::destroy_leaves_nothing_behind);
 }

@@ -25,6 +25,7 @@ mod plugins;
 mod pods;
 mod public_certificate;
 mod questions;
+mod recovery;
 mod safety;
 mod settings;
 mod soak;

@@ -12,7 +12,7 @@ use vaultyard_e2e::wait;
 use crate::changes::rollouts::{declared, versions};
 use crate::changes::{drains, rollouts, scale, vault, zones};
 use crate::permissions::needed;
-use crate::{key_stores, outages, pods};
+use crate::{key_stores, outages, pods, recovery};
 
 mod delivery;
 mod gke;
@@ -130,6 +130,20 @@ fn a_cluster_is_recovered_from_only_its_keys_and_a_snapshot() {
     measured("all volumes lost, and brought back", || {
         key_stores::only_keys_and_a_snapshot_are_left_in_a_bucket(false)
     });
+}
+
+#[test]
+fn a_cluster_is_compacted_and_then_restored_without_quorum() {
+    let _machines = Machines::shared();
+    let cluster = Kube::new();
+    recovery::compaction_fails_no_request(&cluster);
+    recovery::a_snapshot_is_restored_without_quorum(&cluster);
+}
+
+#[test]
+fn quorum_is_recovered_while_a_node_is_cut_off() {
+    let machines = Machines::own();
+    recovery::a_server_on_a_lost_node_is_fenced(&machines, &Kube::new());
 }
 
 #[test]

@@ -26,6 +26,7 @@ mod plugins;
 mod prerequisites;
 mod proxy_load;
 mod public_certificate;
+mod recovery;
 mod rekeys;
 mod released;
 mod removed_logins;

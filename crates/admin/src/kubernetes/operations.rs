@@ -21,11 +21,10 @@ use vaultyard_snapshots::folder::Name;
 
 use super::connect::{self, ClusterHandle};
 use super::protection;
-use crate::RestorePlan;
-use crate::wait::{refuse_rekey_unless, until_ready};
+use crate::wait::refuse_rekey_unless;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-const WHY: &str = "run `vaultyard why` to see what each server is waiting for";
+pub(super) const WHY: &str = "run `vaultyard why` to see what each server is waiting for";
 /// The minimum difference between the timestamps of two requests.
 const MOMENT: SignedDuration = SignedDuration::from_millis(1);
 
@@ -130,27 +129,6 @@ impl ClusterHandle {
             _ => Err(Failure::text(Kind::Failed, last.message.unwrap_or_default())
                 .hint("it is safe to run the command again")),
         }
-    }
-
-    pub(super) async fn plan_restore(&self, name: &str) -> Result<RestorePlan, Failure> {
-        let Listed { name, taken, .. } = self.snapshot(Some(name)).await?;
-        let (cluster, taken) =
-            (self.names.cluster().to_owned(), taken.unwrap_or_else(|| "-".to_owned()));
-        Ok(RestorePlan { cluster, snapshot: named(&name)?, taken, offline: false })
-    }
-
-    pub(super) async fn restore(
-        &self,
-        plan: &RestorePlan,
-        progress: &Progress,
-    ) -> Result<(), Failure> {
-        let work = Work::RestoreSnapshot { name: plan.snapshot.to_string() };
-        self.request(work, "is restoring the snapshot", progress).await?;
-        let next = async || self.poll().await;
-        until_ready((WAITED_FOR.unsigned_abs(), WHY), progress, next, async |_: &Status| Ok(true))
-            .await?;
-        progress.say(format!("{} has the data of {}", plan.cluster, plan.taken));
-        Ok(())
     }
 
     /// Returns the status after a short pause.

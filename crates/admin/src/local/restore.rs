@@ -16,7 +16,7 @@ use vaultyard_keys::rekey::reinstate;
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::candidates;
 use vaultyard_runtime::snapshots::{
@@ -30,6 +30,7 @@ use vaultyard_snapshots::verify::unlock;
 
 use super::{Local, poll, stop};
 use crate::RestorePlan;
+use crate::repair::recover;
 use crate::wait::until_ready;
 
 /// How long sealed servers may take to accept or reject the keys.
@@ -44,9 +45,12 @@ pub(super) async fn plan(
     let snapshot = named(name)?;
     let ((known, key_storage), control) =
         (keys::open_from_state(local.state.as_deref()).await?, local.control()?);
-    let offline = match control.status().await {
-        Ok(_) => is_lost(&known, &control).await?,
-        Err(AskError::NotRunning(_)) if recovery::loss_is_noted(&known) => true,
+    let (offline, remains) = match control.status().await {
+        Ok(_) => match recover::remains(local, progress).await? {
+            Some(census) => (true, Some(census)),
+            None => (is_lost(&known, &control).await?, None),
+        },
+        Err(AskError::NotRunning(_)) if recovery::loss_is_noted(&known) => (true, None),
         Err(error) => return Err(failed(error)),
     };
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
@@ -56,7 +60,13 @@ pub(super) async fn plan(
         .await?
         .header
         .taken;
-    Ok(RestorePlan { cluster: cluster.to_string(), snapshot, taken: taken.to_string(), offline })
+    Ok(RestorePlan {
+        cluster: cluster.to_string(),
+        snapshot,
+        taken: taken.to_string(),
+        offline,
+        remains,
+    })
 }
 
 pub(super) async fn restore(
@@ -78,7 +88,15 @@ pub(super) async fn restore(
         progress.done(restored);
         return Ok(());
     }
-    if control.status().await.is_ok() {
+    if let Ok(status) = control.status().await {
+        if let Some(leader) = status.leader() {
+            let what = format!(
+                "cannot restore without a leader: quorum has returned, and {leader} is the leader"
+            );
+            return Err(Failure::text(Kind::Refused, what)
+                .hint("nothing was changed; run the command again"));
+        }
+        recovery::note_loss(&known)?;
         stop::stop(&control, progress).await?;
     }
     // No `up` may start meanwhile.
@@ -108,7 +126,8 @@ async fn is_lost(known: &LocalState, control: &Control) -> Result<bool, Failure>
     let began = Instant::now();
     loop {
         let status = control.status().await.map_err(failed)?;
-        if recovery::note_loss(known, &status).await? {
+        if recovery::is_lost(known, &status).await? {
+            recovery::note_loss(known)?;
             return Ok(true);
         }
         if status.leader().is_some() || began.elapsed() > UNSEALED {

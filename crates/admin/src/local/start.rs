@@ -130,10 +130,10 @@ impl Local {
             Ok::<_, io::Error>((system::start_in_background(&mut command)?, stdout, stderr))
         };
         let (mut child, stdout, stderr) = spawn().map_err(cannot("start", &program))?;
-        let phase = self.watch(&mut child, progress).await?;
+        let status = self.watch(&mut child, progress).await?;
         let (messages, pid) = (captured(stderr)?, child.id());
         let messages = messages.strip_suffix('\n').unwrap_or(&messages);
-        if phase == Some(Phase::Ready) {
+        if status.as_ref().is_some_and(Status::is_ready) {
             let state = self.state.as_ref().map(|state| state.display().to_string());
             let state =
                 state.filter(|state| system::variable("VAULTYARD_STATE").as_ref() != Some(state));
@@ -145,9 +145,13 @@ impl Local {
         if !messages.is_empty() {
             progress.warn(messages);
         }
-        if phase.is_some() {
-            let what =
-                format!("the cluster is serving but not ready, in the background as process {pid}");
+        if let Some(status) = status {
+            let state = if status.lost_quorum().is_some() {
+                "running without quorum"
+            } else {
+                "serving but not ready"
+            };
+            let what = format!("the cluster is {state}, in the background as process {pid}");
             return Err(Failure::text(Kind::NotInTime, what).hint(
                 "run `vaultyard why` to see what is missing, or `vaultyard down` to stop it",
             ));
@@ -161,8 +165,8 @@ impl Local {
         })
     }
 
-    /// Returns the phase once the cluster serves, or `None` if the process exits. Ctrl-C stops the process.
-    async fn watch(&self, child: &mut Child, progress: &Progress) -> Result<Option<Phase>> {
+    /// Returns the status once the process has stopped waiting for `Ready`, or `None` if the process exits. Ctrl-C stops the process.
+    async fn watch(&self, child: &mut Child, progress: &Progress) -> Result<Option<Status>> {
         let directory = self.directory()?;
         let control =
             Control::new(&directory, &directory.join("control.sock")).for_process(child.id());
@@ -173,7 +177,7 @@ impl Local {
                 progress.waiting(&status.reason);
                 crashes.check(&status, began.elapsed())?;
                 if matches!(status.phase, Phase::Ready | Phase::Degraded) {
-                    return Ok(Some(status.phase));
+                    return Ok(Some(status));
                 }
             }
             if tokio::time::timeout(POLL_INTERVAL, stops.next()).await.is_ok() {

@@ -21,6 +21,8 @@ pub const AUTHORITY: &str = "vaultyard.dev/certificate-authority";
 pub const PERMIT: &str = "vaultyard.dev/permit";
 /// The annotation that requests a rollback. Its value is the snapshot in `status.versionChange`.
 pub const ROLLBACK: &str = "vaultyard.dev/rollback";
+/// The annotation with the progress of an unfinished `recover` or `compact`. Only those commands read it.
+pub const REPAIR_JOURNAL: &str = "vaultyard.dev/repair";
 /// The annotation with the previous document.
 pub const FORMER: &str = "vaultyard.dev/former-document";
 
@@ -47,6 +49,8 @@ pub struct Annotations<'a> {
     pub former: Option<&'a str>,
     /// The requested operation, as JSON ([`ASKED`]).
     pub operation: Option<&'a str>,
+    /// The progress of an unfinished `recover` or `compact`, as JSON ([`REPAIR_JOURNAL`]).
+    pub repair_journal: Option<&'a str>,
 }
 
 impl<'a> Annotations<'a> {
@@ -63,6 +67,7 @@ impl<'a> Annotations<'a> {
             rollback: get(ROLLBACK),
             former: get(FORMER),
             operation: get(ASKED),
+            repair_journal: get(REPAIR_JOURNAL),
         }
     }
 }

@@ -4,17 +4,15 @@ use std::fmt::Write;
 
 use clap::Command;
 
-const GROUPS: [(&str, &[&str]); 6] = [
+const GROUPS: [(&str, &[&str]); 7] = [
     ("Basic commands", &["up", "status", "env", "login", "run", "down", "destroy"]),
-    (
-        "Change commands",
-        &["check", "plan", "apply", "settings", "upgrade", "rollback", "restart", "replace"],
-    ),
+    ("Change commands", &["check", "plan", "apply", "settings", "upgrade", "rollback", "restart"]),
     (
         "Delivery commands",
         &["init", "deliver", "releases", "approve", "reject", "promote", "maintenance", "history"],
     ),
     ("Troubleshooting commands", &["why", "logs"]),
+    ("Recovery commands", &["recover", "replace", "compact"]),
     (
         "Management commands",
         &["keys", "snapshot", "certificates", "dns", "images", "plugins", "binaries"],

@@ -44,7 +44,8 @@ pub(super) struct ClusterReconcilers {
     pub(super) running: Running,
     /// The ports of the reconcilers that both targets run.
     pub(super) ports: Ports,
-    members: watch::Sender<Members>,
+    /// The current servers.
+    pub(super) members: watch::Sender<Members>,
     server_clients: watch::Sender<AllWays>,
 }
 

@@ -117,6 +117,12 @@ impl Control {
         self.accepted(self.within(PROGRAM_ASKED, asked).await.map_err(failed)?)
     }
 
+    /// Makes the process perform a repair step. There is no timeout, because a step may copy all data.
+    pub async fn repair(&self, repair: &api::Repair) -> Result<(), Failure> {
+        let body = Bytes::from(serde_json::to_vec(repair).map_err(failed)?);
+        self.accepted(self.ask(Method::POST, api::REPAIR, body).await.map_err(failed)?)
+    }
+
     /// Asks the process to stop the servers in order and exit.
     pub async fn stop(&self) -> Result<(), AskError> {
         let asked = self.ask(Method::POST, "/v1/down", Bytes::new());

@@ -14,7 +14,7 @@ use serde::Serialize;
 use tokio::net::UnixListener;
 use tokio::sync::{mpsc, oneshot, watch};
 use vaultyard_api as api;
-use vaultyard_api::{AUTHORITY, CHANGE, PROGRAM, WAITS, WITHOUT_SNAPSHOT};
+use vaultyard_api::{AUTHORITY, CHANGE, PROGRAM, REPAIR, WAITS, WITHOUT_SNAPSHOT};
 use vaultyard_certificates::authority::rotation::Asked;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::status;
@@ -24,6 +24,7 @@ use vaultyard_runtime::http1::{NO_ROOM, converse};
 use vaultyard_runtime::system::{self, SystemClock};
 
 use crate::assemble::channels::End;
+use crate::server_repair::Repairer;
 use crate::state::LocalState;
 use crate::{change, prepare, rotation};
 
@@ -41,6 +42,8 @@ pub(crate) struct Desk {
     pub(crate) change: Option<mpsc::Sender<change::Request>>,
     /// The cluster whose CA can be rotated; `None` while nothing runs yet.
     pub(crate) authority: Option<LocalState>,
+    /// Repairs servers; `None` while nothing runs yet.
+    pub(crate) repairer: Option<Repairer>,
     /// The identity of this process.
     pub(crate) program: api::Program,
 }
@@ -65,7 +68,7 @@ pub fn bind(path: &Path) -> std::io::Result<UnixListener> {
 /// The time that a caller gets to read the response to a stop request.
 const LAST_ANSWER: Duration = Duration::from_secs(1);
 
-/// The size limit of a rotation request, which is one word and a fingerprint.
+/// The size limit of a rotation or repair request, which is one word and a name.
 const LONGEST_STEP: usize = 256;
 
 /// Serves during preparation, until a stop is requested.
@@ -78,7 +81,16 @@ pub(crate) async fn serve_until_told_to_stop(listener: &UnixListener) {
         let _ = stop_requested.wait_for(Option::is_some).await;
     };
     let program = own_program();
-    let desk = Desk { status, records, proxy: None, end, change: None, authority: None, program };
+    let desk = Desk {
+        status,
+        records,
+        proxy: None,
+        end,
+        change: None,
+        authority: None,
+        repairer: None,
+        program,
+    };
     serve_until(listener, desk, stop_requested).await;
 }
 
@@ -135,6 +147,10 @@ async fn answer(request: Request<Incoming>, desk: &Desk) -> Response<Full<Bytes>
             Some(known) => replace_authority(request, known, &desk.end).await,
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
         },
+        (&Method::POST, REPAIR) => match &desk.repairer {
+            Some(repairer) => repair(request, repairer.clone()).await,
+            None => plain(StatusCode::SERVICE_UNAVAILABLE),
+        },
         (&Method::POST, CHANGE) => match &desk.change {
             Some(change) => follow(request, change).await,
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
@@ -187,6 +203,20 @@ async fn replace_authority(
         }
     });
     step.await.unwrap_or_else(|error| refused(&failed(error)))
+}
+
+/// Performs the requested repair step.
+async fn repair(request: Request<Incoming>, repairer: Repairer) -> Response<Full<Bytes>> {
+    let body = Limited::new(request.into_body(), LONGEST_STEP).collect().await;
+    let Some(repair) = body.ok().and_then(|body| serde_json::from_slice(&body.to_bytes()).ok())
+    else {
+        return plain(StatusCode::BAD_REQUEST);
+    };
+    // A separate task, so that the step completes even if the client disconnects.
+    match tokio::spawn(repairer.perform(repair)).await.map_err(failed).flatten() {
+        Ok(()) => plain(StatusCode::OK),
+        Err(failure) => refused(&failure),
+    }
 }
 
 /// Applies the document in the request.

@@ -179,9 +179,8 @@ pub enum Stuck {
     DataLost(Generation),
     /// The first server reports itself as removed. It is never wiped automatically.
     #[error(
-        "{0} considers itself removed from the cluster and accepts no shares. It has to start again without \
-         its data. On Kubernetes run `vaultyard replace {0}`, which first checks that the others have all data. \
-         On one machine run `vaultyard down`, move servers/{0}/data out of the state directory, and run `vaultyard up`"
+        "{0} considers itself removed from the cluster and accepts no shares. Run `vaultyard replace {0}` \
+         to restart it without its data"
     )]
     Removed(ServerName),
     /// The server refuses the keys.

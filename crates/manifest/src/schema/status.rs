@@ -54,6 +54,8 @@ fn server() -> Json {
         text("role", "The server's role: leader, standby or none."),
         boolean("voter", "Whether the server is a Raft voter."),
         integer("appliedIndex", "The highest Raft index that the server has applied. It can be two minutes old."),
+        integer("lastIndex", "The highest index in the server's Raft log. It can be two minutes old while there is a leader."),
+        boolean("damaged", "Whether the server cannot start because its storage is damaged."),
         field("certificate", "The TLS certificate that the server presents.", object([
             text("serial", "The serial number, in hexadecimal."),
             text("notAfter", "The expiry time."),

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use vaultyard_durable as durable;
 use vaultyard_model::ServerName;
+use vaultyard_model::observed::DAMAGED_STORAGE;
 use vaultyard_render::server_configuration::reported_again;
 
 use super::host::remove;
@@ -43,8 +44,7 @@ pub enum FilesError {
     },
     /// Part of the data is missing, so the server would appear uninitialised.
     #[error(
-        "the data in {} is incomplete: raft/ exists but vault.db is missing; restore it, or run \
-         `vaultyard replace SERVER`, which first checks that the other servers have all data",
+        "{DAMAGED_STORAGE}: the data in {} is incomplete: raft/ exists but vault.db is missing",
         path.display()
     )]
     Incomplete {

@@ -174,9 +174,7 @@ impl PodHost {
     /// still use the moved data.
     async fn take_data_away(&self) -> Result<(), HostError> {
         loop {
-            if let Some(held) = self.held() {
-                self.end(&held.process, Signal::Kill).await?;
-            }
+            self.kill().await?;
             let moved = self.with_files(REMOVE, |paths| {
                 remove(&paths.removed())?;
                 if paths.data().exists() {
@@ -213,6 +211,25 @@ impl PodHost {
             }
         }
         // A running server may have started before the data was in place.
+        self.kill().await
+    }
+
+    /// Kills the server and runs `edit`. Kubelet restarts the server.
+    ///
+    /// # Errors
+    /// Fails if the server cannot be killed or `edit` fails.
+    pub async fn edit(
+        &self,
+        edit: impl FnOnce() -> io::Result<()> + Send + 'static,
+    ) -> Result<(), HostError> {
+        self.kill().await?;
+        self.with_files("change the data of", |_| edit()).await?;
+        // A process that kubelet started in between uses the old files. Wait until the monitor has detected it.
+        sleep(POLL_INTERVAL * 2).await;
+        self.kill().await
+    }
+
+    async fn kill(&self) -> Result<(), HostError> {
         match self.held() {
             Some(held) => self.end(&held.process, Signal::Kill).await,
             None => Ok(()),

@@ -7,6 +7,8 @@ use vaultyard_render::server_configuration::AUDIT_FILE;
 
 /// The file with which a pipeline protects a state directory. It holds the end time of the last maintenance.
 pub const PROTECTED: &str = "protected";
+/// The file with the progress of an unfinished `recover` or `compact`.
+pub const REPAIR_JOURNAL: &str = "repair.json";
 
 /// The paths of one state directory. All are absolute and UTF-8.
 ///

@@ -85,7 +85,7 @@ impl Bare {
         Client::new(&self.access(self.server_address(ordinal)))
     }
 
-    fn folder(&self, ordinal: u8) -> PathBuf {
+    pub(crate) fn folder(&self, ordinal: u8) -> PathBuf {
         self.home.folder().join(format!("vault-{ordinal}"))
     }
 

@@ -27,6 +27,7 @@ mod pki;
 mod planner;
 mod process;
 mod proxy;
+mod recover;
 mod render;
 mod report;
 mod restart;
@@ -68,7 +69,7 @@ struct Bench {
     run: fn(Effort) -> Report,
 }
 
-const BENCHES: [Bench; 29] = [
+const BENCHES: [Bench; 30] = [
     Bench { name: "cold-up", run: cold_up::run },
     Bench { name: "restart", run: restart::run },
     Bench { name: "proxy", run: proxy::run },
@@ -82,6 +83,7 @@ const BENCHES: [Bench; 29] = [
     Bench { name: "settings", run: settings::run },
     Bench { name: "settings-large", run: settings::large },
     Bench { name: "snapshots", run: snapshots::run },
+    Bench { name: "recover", run: recover::run },
     Bench { name: "planner", run: planner::run },
     Bench { name: "memory", run: memory::run },
     Bench { name: "dns", run: dns::run },

@@ -147,6 +147,12 @@ async fn live(
             assembly.channels.overdue.send_replace(true);
             stay(&mut assembly, arguments, progress, stops).await
         }
+        Ok(Outcome::QuorumLost(reason)) => {
+            progress.end();
+            progress.warn(format!("{reason}; the servers keep running"));
+            assembly.channels.overdue.send_replace(true);
+            stay(&mut assembly, arguments, progress, stops).await
+        }
         Ok(Outcome::Stop) => Err(Failure::text(Kind::Interrupted, "stopped before it was ready")
             .hint("nothing is lost; run `vaultyard up` to resume")),
         Err(failure) if failure.kind() == Kind::NotInTime => {
@@ -155,8 +161,11 @@ async fn live(
         Err(failure) => {
             // Total data loss can be detected only while the servers run. An error here must not mask the original one.
             let status = assembly.channels.status.borrow().as_ref().map(api::Status::from);
-            if let Some(status) = status {
-                recovery::note_loss(&assembly.prepared().known(), &status).await.ok();
+            let known = assembly.prepared().known();
+            if let Some(status) = status
+                && recovery::is_lost(&known, &status).await.unwrap_or(false)
+            {
+                recovery::note_loss(&known).ok();
             }
             Err(failure)
         }

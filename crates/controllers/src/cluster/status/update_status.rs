@@ -140,7 +140,12 @@ fn whole(
 fn without_numbers(status: &ClusterStatus) -> ClusterStatus {
     let mut status = status.clone();
     if let Valid(servers) = &mut status.servers {
-        servers.iter_mut().for_each(|server| server.applied_index = None);
+        // Without a leader, `recover` chooses the survivor by its last index.
+        let has_leader = servers.iter().any(|server| server.role == api::Role::Leader);
+        for server in servers {
+            server.applied_index = None;
+            server.last_index.take_if(|_| has_leader);
+        }
     }
     if let Valid(controllers) = &mut status.controllers {
         controllers.iter_mut().for_each(|controller| controller.last_success = None);

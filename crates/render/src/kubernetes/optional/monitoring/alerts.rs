@@ -50,6 +50,7 @@ pub(super) fn application_alerts(cluster: &Cluster, names: &Names) -> Json {
 pub(super) fn operations_alerts(cluster: &Cluster, names: &Names) -> Json {
     let mut all = controller_alerts(cluster, names);
     all.extend([drift(names), frozen(names), settings(names)]);
+    all.push(quorum_lost(names));
     all.extend(cluster.snapshots.restore_test.map(|_| not_restored(names)));
     all.extend(cluster.images.watch.iter().flat_map(|_| images(names)));
     group(names, names.operations(), &all)
@@ -181,6 +182,25 @@ fn controller_alerts(cluster: &Cluster, names: &Names) -> Vec<Alert> {
         }
     };
     controllers::for_cluster(cluster).map(alert).collect()
+}
+
+fn quorum_lost(names: &Names) -> Alert {
+    let labels = controller_selector(names, &names.cluster_controller());
+    let condition = format!("type=\"Quorum\",status=\"False\",{labels}");
+    Alert {
+        name: "VaultyardQuorumLost",
+        expression: format!("max by (reason) (vaultyard_condition{{{condition}}}) == 1"),
+        lasting: "1m",
+        severity: "critical",
+        summary: format!(
+            "{}/{}: quorum lost ({{{{ $labels.reason }}}})",
+            names.namespace(),
+            names.cluster()
+        ),
+        description: "ServersUnavailable: quorum returns when the unreachable or sealed servers do. DataLost: too many \
+            servers have no data. `vaultyard status` names the servers, and `vaultyard recover` rebuilds quorum from a \
+            surviving server.",
+    }
 }
 
 fn frozen(names: &Names) -> Alert {

@@ -1,0 +1,177 @@
+//! The repair steps on Kubernetes. A server's unsealer performs them, unless its pod or volume has to be deleted.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use tokio::time::{Instant, sleep};
+use vaultyard_api::object::VaultCluster;
+use vaultyard_api::object::annotation::REPAIR_JOURNAL;
+use vaultyard_api::operation::{self, ASKED, Work};
+use vaultyard_api::{Repair, Status};
+use vaultyard_model::port::clock::Clock;
+use vaultyard_plan::quorum::Presence;
+use vaultyard_plan::repair::RepairStep;
+use vaultyard_render::kubernetes::server_pod::DATA;
+use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::system::SystemClock;
+use vaultyard_target_kubernetes::Reference;
+use vaultyard_target_kubernetes::kind::{POD, VOLUME_CLAIM};
+
+use super::connect::ClusterHandle;
+use super::destroy::delete_any;
+use super::{Kubernetes, protection};
+use crate::repair::ServerAdmin;
+use crate::{ClusterAdmin, Result};
+
+/// How long a running unsealer takes at most to claim an operation.
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a deleted pod may remain.
+const TERMINATION_TIMEOUT: Duration = Duration::from_secs(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+#[async_trait(?Send)]
+impl ServerAdmin for Kubernetes {
+    async fn refuse_if_protected(&self) -> Result<()> {
+        let ClusterHandle { api, names } = self.cluster().await?;
+        protection::by_hand(api, names).await
+    }
+
+    async fn observe_servers(&self) -> Result<Status> {
+        self.status().await
+    }
+
+    async fn uses_raft(&self) -> Result<bool> {
+        Ok(self.cluster().await?.document().await?.cluster.servers.bucket.is_none())
+    }
+
+    async fn perform(&self, step: RepairStep, server: &str, progress: &Progress) -> Result<()> {
+        self.refuse_if_protected().await?;
+        let cluster = self.cluster().await?;
+        match step {
+            RepairStep::HandOver => cluster.delete_pod(server, progress).await,
+            RepairStep::Fence => cluster.fence(server, progress).await,
+            _ => {
+                cluster.until_idle(progress).await?;
+                cluster.request_step(step, server, progress).await
+            }
+        }
+    }
+
+    async fn replace_storage(&self, server: &str, progress: &Progress) -> Result<()> {
+        self.refuse_if_protected().await?;
+        self.cluster().await?.delete_volume(server, progress).await
+    }
+
+    async fn journal(&self) -> Result<Option<String>> {
+        let object = self.cluster().await?.read().await?;
+        Ok(VaultCluster::new(&object).annotations.repair_journal.map(str::to_owned))
+    }
+
+    async fn set_journal(&self, text: Option<&str>) -> Result<()> {
+        self.cluster().await?.annotate(REPAIR_JOURNAL, text).await
+    }
+}
+
+impl ClusterHandle {
+    async fn request_step(
+        &self,
+        step: RepairStep,
+        server: &str,
+        progress: &Progress,
+    ) -> Result<()> {
+        let work = Work::Repair(Repair { server: server.to_owned(), step });
+        self.request(work, &format!("is performing the step {}", step.name()), progress).await?;
+        // The controller writes the servers' status just after the operation's.
+        sleep(POLL_INTERVAL).await;
+        Ok(())
+    }
+
+    /// Waits for the operation that an interrupted command has requested.
+    async fn until_idle(&self, progress: &Progress) -> Result<()> {
+        loop {
+            let (object, now) = (self.read().await?, SystemClock.now());
+            let is_recent = |asked| now.duration_since(asked).unsigned_abs() < CLAIM_TIMEOUT;
+            let is_running = operation::written(&object).is_some_and(|it| it.is_under_way(now));
+            if !is_running && !unclaimed(&object).is_some_and(is_recent) {
+                return Ok(());
+            }
+            progress.waiting("waiting for the previous operation to finish");
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Has the server's unsealer move its data aside. If there is no unsealer to do that, deletes the volume.
+    async fn fence(&self, server: &str, progress: &Progress) -> Result<()> {
+        self.until_idle(progress).await?;
+        let request = self.request_step(RepairStep::Fence, server, progress);
+        let census = self.status().await?.census();
+        let is_down = [Presence::Unreachable, Presence::Damaged]
+            .map(|it| census.with(it).any(|it| it.name == server));
+        if is_down == [false; 2] {
+            return request.await;
+        }
+        let ignored = async {
+            sleep(CLAIM_TIMEOUT).await;
+            match self.read().await.as_ref().map(unclaimed) {
+                Ok(Some(_)) => {}
+                _ => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            fenced = request => {
+                fenced?;
+                // A new pod starts at once, while kubelet delays the restart of a container that has crashed.
+                self.delete_pod(server, progress).await
+            }
+            () = ignored => {
+                self.annotate(ASKED, None).await?;
+                if let Some(leader) = self.status().await?.leader() {
+                    let what = format!("cannot fence {server}: quorum has returned, and {leader} is the leader");
+                    return Err(Failure::text(Kind::Refused, what));
+                }
+                self.delete_volume(server, progress).await
+            }
+        }
+    }
+
+    async fn delete_volume(&self, server: &str, progress: &Progress) -> Result<()> {
+        let claim =
+            Reference::within(VOLUME_CLAIM, self.names.namespace(), &format!("{DATA}-{server}"));
+        delete_any(&self.api, &claim).await?;
+        self.delete_pod(server, progress).await?;
+        progress.done(format!("deleted the volume of {server}"));
+        Ok(())
+    }
+
+    /// Deletes a pod, and waits until its node has confirmed that it stopped, or the node was removed. Until then, a
+    /// server on a node that is only cut off could still reach the others.
+    async fn delete_pod(&self, server: &str, progress: &Progress) -> Result<()> {
+        let pod = Reference::within(POD, self.names.namespace(), server);
+        let read = async || self.api.get(&pod).await.map_err(failed).map(Option::unwrap_or_default);
+        let old = read().await?;
+        let Some(uid) = old["metadata"]["uid"].as_str() else { return Ok(()) };
+        self.api.delete(&pod, uid).await.map_err(failed)?;
+        let node = old["spec"]["nodeName"].as_str().unwrap_or_default();
+        let hint =
+            format!("if its node is lost, power the node off and run `kubectl delete node {node}`");
+        let deadline = Instant::now() + TERMINATION_TIMEOUT;
+        while read().await?["metadata"]["uid"] == uid {
+            if Instant::now() >= deadline {
+                let what =
+                    format!("the pod {server} has not terminated within {TERMINATION_TIMEOUT:?}");
+                return Err(Failure::text(Kind::NotInTime, what)
+                    .hint(format!("{hint}; then run the command again")));
+            }
+            progress.waiting(format!("waiting for the pod {server} to terminate; {hint}"));
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+}
+
+/// Returns the time of the request that no unsealer has claimed yet.
+fn unclaimed(object: &serde_json::Value) -> Option<jiff::Timestamp> {
+    let claimed = operation::written(object).map(|it| it.asked);
+    operation::asked(object).map(|it| it.asked).filter(|asked| claimed < Some(*asked))
+}

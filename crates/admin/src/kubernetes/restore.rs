@@ -1,0 +1,74 @@
+//! Restores a snapshot on Kubernetes. Without quorum, every server is fenced first, and the cluster is then restored like
+//! one that has lost all its data.
+
+use vaultyard_api::operation::{WAITED_FOR, Work};
+use vaultyard_api::{Listed, Status};
+use vaultyard_plan::quorum::Presence;
+use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::snapshots::named;
+
+use super::Kubernetes;
+use super::operations::WHY;
+use crate::repair::{self, ServerAdmin, recover};
+use crate::wait::until_ready;
+use crate::{RestorePlan, Result};
+
+pub(super) async fn plan(
+    kubernetes: &Kubernetes,
+    name: &str,
+    progress: &Progress,
+) -> Result<RestorePlan> {
+    kubernetes.refuse_if_protected().await?;
+    let found = kubernetes.cluster().await?;
+    let Listed { name, taken, server, bucket, .. } = found.snapshot(Some(name)).await?;
+    let remains = recover::remains(kubernetes, progress).await?;
+    let mut unreachable = remains.iter().flat_map(|census| census.with(Presence::Unreachable));
+    if let Some(holder) =
+        unreachable.find(|it| bucket.is_none() && server.as_ref() == Some(&it.name))
+    {
+        let what = format!(
+            "cannot restore {name}: it is on the volume of {}, which is unreachable",
+            holder.name
+        );
+        return Err(Failure::text(Kind::Refused, what).hint(
+            "choose another snapshot from `vaultyard snapshot list`, or run `vaultyard recover`",
+        ));
+    }
+    drop(unreachable);
+    let (cluster, taken) =
+        (found.names.cluster().to_owned(), taken.unwrap_or_else(|| "-".to_owned()));
+    Ok(RestorePlan { cluster, snapshot: named(&name)?, taken, offline: remains.is_some(), remains })
+}
+
+pub(super) async fn restore(
+    kubernetes: &Kubernetes,
+    plan: &RestorePlan,
+    progress: &Progress,
+) -> Result<()> {
+    let (found, name) = (kubernetes.cluster().await?, plan.snapshot.to_string());
+    if let Some(census) = &plan.remains {
+        found
+            .request(
+                Work::VerifySnapshot { name: name.clone() },
+                "is verifying the snapshot",
+                progress,
+            )
+            .await?;
+        recover::fence(
+            kubernetes,
+            census.0.iter().filter(|it| it.presence != Presence::Empty),
+            progress,
+        )
+        .await?;
+        let are_empty =
+            |status: &Status| status.servers.iter().all(|it| it.initialized == Some(false));
+        repair::until(kubernetes, progress, are_empty).await?;
+    }
+    found.request(Work::RestoreSnapshot { name }, "is restoring the snapshot", progress).await?;
+    let next = async || found.poll().await;
+    until_ready((WAITED_FOR.unsigned_abs(), WHY), progress, next, async |_: &Status| Ok(true))
+        .await?;
+    progress.say(format!("{} has the data of {}", plan.cluster, plan.taken));
+    Ok(())
+}

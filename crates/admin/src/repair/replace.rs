@@ -1,0 +1,75 @@
+//! Gives new storage to a server whose data, disk, node or zone is lost. It receives all data from the leader.
+
+use vaultyard_api::{Role, Server, Status};
+use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::progress::Progress;
+
+use super::{ServerAdmin, current_status, until};
+use crate::{Result, refuse_unknown_server};
+
+/// A description of a replacement, for confirmation.
+pub struct ReplacePlan {
+    /// The cluster's name.
+    pub cluster: String,
+    /// Describes what is deleted.
+    pub warning: String,
+}
+
+/// Describes the replacement of `server`, or refuses it unless the other servers have quorum and include the leader.
+pub async fn plan(admin: &dyn ServerAdmin, server: &str) -> Result<ReplacePlan> {
+    admin.refuse_if_protected().await?;
+    let status = current_status(admin).await?;
+    refuse_unless_others_suffice(&status, server)?;
+    let storage = match status.target.as_str() {
+        "kubernetes" => {
+            format!("the volume of {server}, including its audit log and any snapshots on it")
+        }
+        _ => format!("the data of {server}"),
+    };
+    let warning = format!(
+        "This deletes {storage}. No secret is lost: {server} receives all data of the cluster \"{}\" from the leader.",
+        status.name
+    );
+    Ok(ReplacePlan { cluster: status.name, warning })
+}
+
+/// Replaces the server's storage, and waits until it has rejoined.
+pub async fn run(admin: &dyn ServerAdmin, server: &str, progress: &Progress) -> Result<()> {
+    refuse_unless_others_suffice(&current_status(admin).await?, server)?;
+    admin.replace_storage(server, progress).await?;
+    let has_joined = |it: &Server| it.name == server && is_voter(it) && it.why.is_empty();
+    until(admin, progress, |status| status.servers.iter().any(has_joined)).await?;
+    progress.say(format!("{server} has rejoined with new storage"));
+    Ok(())
+}
+
+fn is_voter(server: &Server) -> bool {
+    server.sealed == Some(false) && server.voter == Some(true)
+}
+
+fn refuse_unless_others_suffice(status: &Status, server: &str) -> Result<()> {
+    let servers = &status.servers;
+    let known: Vec<_> = servers.iter().map(|it| it.name.as_str()).collect();
+    refuse_unknown_server(&known, Some(server))?;
+    let others: Vec<_> = servers.iter().filter(|it| it.name != server && is_voter(it)).collect();
+    if others.len() > servers.len() / 2 && others.iter().any(|it| it.role == Role::Leader) {
+        return Ok(());
+    }
+    let what = format!(
+        "cannot replace {server}: the other servers must have quorum and include the leader (other unsealed voters: {} of {} servers)",
+        others.len(),
+        servers.len()
+    );
+    let census = status.census();
+    let hint = match (status.leader(), census.survivor()) {
+        (Some(leader), _) if leader == server => "it is the leader, so its storage works",
+        (None, Some(_)) if census.is_lost() => {
+            "quorum is lost, and `vaultyard recover` rebuilds it"
+        }
+        (None, None) if census.is_lost() => {
+            "run `vaultyard snapshot restore NAME` to restore the cluster"
+        }
+        _ => "run `vaultyard why` to see what the others are waiting for",
+    };
+    Err(Failure::text(Kind::Refused, what).hint(format!("{hint}; nothing was changed")))
+}

@@ -1,0 +1,60 @@
+//! `vaultyard recover`, `replace` and `compact`
+
+use std::process::ExitCode;
+
+use vaultyard_admin::repair::{compact, recover, replace};
+use vaultyard_runtime::failure::Failure;
+
+use super::with_progress;
+use crate::arguments::Common;
+use crate::arguments::repair::{Compact, Recover, Replace};
+use crate::output;
+
+pub(super) async fn recover(common: &Common, arguments: &Recover) -> Result<ExitCode, Failure> {
+    let (admin, copy) = (&*common.server_admin(), !arguments.without_copy);
+    let from = arguments.from.as_deref();
+    match with_progress(common, async |progress| recover::plan(admin, from, progress).await).await?
+    {
+        Some(plan) => {
+            confirm(common, &plan.describe(copy), &plan.cluster, arguments.yes.as_deref())?;
+            with_progress(common, async |progress| {
+                recover::run(admin, &plan, copy, progress).await
+            })
+            .await?;
+        }
+        None => {
+            with_progress(common, async |progress| recover::finish(admin, progress).await).await?
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+pub(super) async fn replace(
+    common: &Common,
+    Replace { server, yes }: &Replace,
+) -> Result<ExitCode, Failure> {
+    let admin = &*common.server_admin();
+    let plan = replace::plan(admin, server).await?;
+    confirm(common, &plan.warning, &plan.cluster, yes.as_deref())?;
+    with_progress(common, async |progress| replace::run(admin, server, progress).await).await?;
+    Ok(ExitCode::SUCCESS)
+}
+
+pub(super) async fn compact(
+    common: &Common,
+    Compact { yes }: &Compact,
+) -> Result<ExitCode, Failure> {
+    let admin = &*common.server_admin();
+    let plan = compact::plan(admin).await?;
+    confirm(common, &plan.warning, &plan.cluster, yes.as_deref())?;
+    with_progress(common, async |progress| compact::run(admin, plan, progress).await).await?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Asks for confirmation. The plan is also shown when there is no prompt, so that it is in the log of a script.
+fn confirm(common: &Common, plan: &str, cluster: &str, yes: Option<&str>) -> Result<(), Failure> {
+    if yes.is_some() || !std::io::IsTerminal::is_terminal(&std::io::stdin()) {
+        output::progress(common.quiet).say(plan);
+    }
+    output::ask::confirm(plan, cluster, yes, 1)
+}
