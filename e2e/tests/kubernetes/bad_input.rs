@@ -49,8 +49,7 @@ fn a_cluster_with_all_prerequisites_met() {
     assert_ne!(namespace.code, Some(0), "something was written: {namespace:#?}");
 }
 
-#[test]
-fn a_zone_without_nodes() {
+pub(crate) fn a_zone_without_nodes() {
     let _machines = Machines::shared();
     let cluster = Kube::declared("  servers: {zones: [local-a, local-b, elsewhere]}\n");
     refuses(&cluster, &["the zone elsewhere", "spec.servers.zones", "local-a, local-b, local-c"]);
@@ -143,8 +142,7 @@ fn foreign_objects_are_adopted_only_on_request() {
     let _ = cluster.wait_until_ready();
 }
 
-#[test]
-fn an_exhausted_quota() {
+pub(crate) fn an_exhausted_quota() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     let quota = cluster.allow_no_pods();

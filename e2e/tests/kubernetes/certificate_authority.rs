@@ -41,8 +41,7 @@ fn a_new_ca_is_rolled_out_without_a_restart_or_a_failed_request() {
     assert!(status.is_ready(), "{status:#?}");
 }
 
-#[test]
-fn a_company_ca_signs_the_certificates() {
+pub(crate) fn a_company_ca_signs_the_certificates() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(&format!(
         "{SINGLE}  certificates: {{servers: {{existingCa: {{certificate: /company.crt, key: /company.key}}}}}}\n"

@@ -7,13 +7,11 @@ use std::time::Instant;
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 
 use crate::changes::volumes;
-use crate::{
-    controllers, drift, first_run, keys, kills, neighbours, permissions, pods, recovery, safety,
-};
+use crate::{drift, first_run, keys, kills, neighbours, permissions, pods, recovery, safety};
 
 /// Runs one scenario and prints its name and duration.
 #[track_caller]
-fn goes_through<Part: FnOnce(&Kube)>(cluster: &Kube, part: Part) {
+pub(crate) fn goes_through<Part: FnOnce(&Kube)>(cluster: &Kube, part: Part) {
     let (what, began) = (type_name::<Part>(), Instant::now());
     println!("{what} begins");
     part(cluster);
@@ -24,11 +22,8 @@ fn goes_through<Part: FnOnce(&Kube)>(cluster: &Kube, part: Part) {
 fn scenarios_with_injected_failures() {
     let _machines = Machines::shared();
     let cluster = Kube::new();
-    goes_through(&cluster, kills::processes_are_killed_and_frozen_and_pods_are_deleted);
-    goes_through(
-        &cluster,
-        keys::lost_changed_and_rolled_back_objects_are_reported_and_nothing_is_wiped,
-    );
+    goes_through(&cluster, kills::servers_are_killed_and_frozen_and_a_volume_is_deleted);
+    goes_through(&cluster, keys::deleted_keys_are_reported_and_nothing_is_wiped);
 }
 
 #[test]
@@ -40,10 +35,6 @@ fn scenarios_with_a_single_server() {
     goes_through(
         &cluster,
         neighbours::an_application_logs_in_with_its_service_account_as_documented,
-    );
-    goes_through(
-        &cluster,
-        controllers::another_takes_over_after_a_kill_and_at_once_after_a_clean_shutdown,
     );
     goes_through(&cluster, safety::a_field_that_was_added_with_kubectl_is_removed);
     goes_through(&cluster, safety::a_deleted_login_is_named_and_repaired);

@@ -169,8 +169,7 @@ fn a_version_change_is_rehearsed_and_approved_and_production_accepts_nothing_els
 }
 
 /// Both environments have the same namespace, each on its own API server.
-#[test]
-fn two_people_and_a_ci_job_deliver_to_two_kubernetes_clusters() {
+pub(crate) fn two_people_and_a_ci_job_deliver_to_two_kubernetes_clusters() {
     let _machines = Machines::shared();
     let (second, kube) = (SecondCluster::start(), Kube::declared(SINGLE));
     let (name, kubeconfig) = (kube.name(), second.kubeconfig());

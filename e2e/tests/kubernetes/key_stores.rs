@@ -173,8 +173,7 @@ fn keys_move(cluster: &Kube, google: &Google) {
     comes_back(cluster);
 }
 
-#[test]
-fn a_bucket_and_a_key_of_aws() {
+pub(crate) fn a_bucket_and_a_key_of_aws() {
     let _machines = Machines::shared();
     let aws = Aws::start();
     let cluster = declared_with_snapshots(&aws.keys(), &aws.snapshots());
@@ -187,8 +186,7 @@ fn a_bucket_and_a_key_of_aws() {
     comes_back(&cluster);
 }
 
-#[test]
-fn an_identity_of_age_that_comes_later_than_the_cluster() {
+pub(crate) fn an_identity_of_age_that_comes_later_than_the_cluster() {
     let _machines = Machines::shared();
     let folder = tempfile::tempdir().unwrap();
     let identity = folder.path().join("identity");
@@ -248,8 +246,7 @@ fn comes_to_another_identity(cluster: &Kube, former: &str) {
 }
 
 /// Uses a hardware security module, which requires an image that contains its PKCS#11 module.
-#[test]
-fn a_key_of_a_module_that_an_image_of_ones_own_brings() {
+pub(crate) fn a_key_of_a_module_that_an_image_of_ones_own_brings() {
     let _machines = Machines::shared();
     let cluster = declared(
         "{encryption: {pkcs11: {module: /usr/lib/module.so, tokenLabel: vault, \
@@ -279,8 +276,7 @@ pub(crate) fn the_transit_engine_of_another_cluster_by_a_token() {
 }
 
 /// The keys are decrypted by logging in as the servers' ServiceAccount, and the server's own seal uses a token.
-#[test]
-fn the_transit_engine_of_another_cluster_opens_the_keys_and_the_server() {
+pub(crate) fn the_transit_engine_of_another_cluster_opens_the_keys_and_the_server() {
     let _machines = Machines::shared();
     let other = OtherCluster::start();
     let cluster = declared(&format!(

@@ -8,6 +8,8 @@ use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
 
 /// The data key in a key store Secret.
 const OBJECT: &str = "object";
+/// The reasons for missing keys. The volume of the first initialised server records that keys existed.
+const GONE: [&str; 2] = ["the store holds no keys", "have disappeared from the store"];
 
 /// Returns the current key store objects and the encryption key stored with them.
 #[track_caller]
@@ -66,17 +68,18 @@ fn delete(cluster: &Kube, object: &Value) {
     let _ = cluster.kubectl(&["delete", "secret", name, "--ignore-not-found"]);
 }
 
+pub(crate) fn deleted_keys_are_reported_and_nothing_is_wiped(cluster: &Kube) {
+    stays_sealed(cluster, keys_are_deleted, &GONE);
+}
+
 /// Runs the scenarios in sequence. The last one replaces the cluster.
 pub(crate) fn lost_changed_and_rolled_back_objects_are_reported_and_nothing_is_wiped(
     cluster: &Kube,
 ) {
-    // The volume of the first initialised server records that keys existed.
-    let gone = ["the store holds no keys", "have disappeared from the store"];
-    stays_sealed(cluster, keys_are_deleted, &gone);
     let all = |cluster: &Kube, objects: &[Value; 3]| {
         objects[..2].iter().for_each(|object| delete(cluster, object));
     };
-    stays_sealed(cluster, all, &gone);
+    stays_sealed(cluster, all, &GONE);
     stays_sealed(cluster, keys_are_tampered_with, &["keys-0001"]);
     the_store_is_rolled_back_to_an_older_cluster(cluster);
 }

@@ -21,12 +21,16 @@ fn survives(cluster: &Kube, harm: impl FnOnce(&Kube)) {
     assert_eq!(cluster.faults_of(&journal), [], "{:#?}", journal.failed().collect::<Vec<_>>());
 }
 
-/// Runs the scenarios in sequence.
-pub(crate) fn processes_are_killed_and_frozen_and_pods_are_deleted(cluster: &Kube) {
-    for harm in [servers_one_by_one_and_all_at_once, a_frozen_leader, unsealers_alone] {
+pub(crate) fn servers_are_killed_and_frozen_and_a_volume_is_deleted(cluster: &Kube) {
+    for harm in [servers_one_by_one_and_all_at_once, a_frozen_leader] {
         survives(cluster, harm);
     }
-    pods::are_deleted_with_and_without_their_volumes(cluster);
+    cluster.survives(pods::a_standby_with_its_volume);
+}
+
+pub(crate) fn unsealers_are_killed_and_pods_are_deleted(cluster: &Kube) {
+    survives(cluster, unsealers_alone);
+    pods::are_deleted_and_keep_their_volumes(cluster);
 }
 
 fn servers_one_by_one_and_all_at_once(cluster: &Kube) {

@@ -38,8 +38,7 @@ pub(crate) fn reapplying_rendered_objects_changes_nothing(cluster: &Kube) {
     assert_eq!((diff.code, diff.stdout.as_str()), (Some(0), ""), "{diff:#?}");
 }
 
-#[test]
-fn other_workloads_in_the_namespace_keep_running_and_survive_destroy() {
+pub(crate) fn other_workloads_in_the_namespace_keep_running_and_survive_destroy() {
     let _machines = Machines::shared();
     let cluster = Kube::declared(SINGLE);
     let name = cluster.name().to_owned();

@@ -19,7 +19,12 @@ pub(crate) fn give_login(cluster: &Kube, registry: &Registry) {
 }
 
 #[test]
-fn a_seal_and_an_auth_method_become_plugins_in_2_7_and_need_their_registry_once() {
+fn a_seal_and_an_auth_method_become_plugins_in_2_7() {
+    after_the_upgrade(|_, _, _| ());
+}
+
+/// Upgrades a cluster to plugins, then calls `then` with the registry and the auth plugin's declaration.
+fn after_the_upgrade(then: impl FnOnce(&Kube, Registry, &str)) {
     let _machines = Machines::shared();
     let (registry, radius) = (plugins::registry(BRIDGE.into()), Radius::start(BRIDGE.into()));
     let spec = |plugins: &str| {
@@ -53,7 +58,15 @@ fn a_seal_and_an_auth_method_become_plugins_in_2_7_and_need_their_registry_once(
     let (upgraded, answers) = logging_in(&access, upgrade);
     assert_eq!(upgraded.code, Some(0), "{upgraded:#?}\n{}", cluster.all_there_is());
     assert_eq!(answers, [BUILT_IN, "v1.0.0"]);
+    then(&cluster, registry, &auth);
+}
 
+pub(crate) fn plugins_need_their_registry_once() {
+    after_the_upgrade(without_the_registry);
+}
+
+fn without_the_registry(cluster: &Kube, registry: Registry, auth: &str) {
+    let access = cluster.access();
     drop(registry);
     let servers = [0, 1, 2].map(|ordinal| cluster.server(ordinal));
     let servers = servers.each_ref().map(String::as_str);
@@ -72,7 +85,7 @@ fn a_seal_and_an_auth_method_become_plugins_in_2_7_and_need_their_registry_once(
 
     // A version that cannot be fetched takes down only one pod.
     let mut declared = std::fs::read_to_string(cluster.document()).unwrap();
-    declared = declared.replace(&auth, &auth.replace("v1.0.0", "v2.0.0"));
+    declared = declared.replace(auth, &auth.replace("v1.0.0", "v2.0.0"));
     std::fs::write(cluster.document(), declared).unwrap();
     assert_eq!(cluster.apply_within("1s", &["--yes"]).code, Some(4));
     let ((), answers) = logging_in(&access, || {

@@ -8,8 +8,8 @@ use vaultyard_e2e::wait;
 
 /// Runs the scenarios in sequence.
 #[track_caller]
-pub(crate) fn are_deleted_with_and_without_their_volumes(cluster: &Kube) {
-    for harm in [a_standby_and_the_leader, all_at_once, with_its_volume] {
+pub(crate) fn are_deleted_and_keep_their_volumes(cluster: &Kube) {
+    for harm in [a_standby_and_the_leader, all_at_once] {
         cluster.survives(harm);
     }
 }
@@ -25,7 +25,7 @@ fn all_at_once(cluster: &Kube) {
     cluster.delete_pods(&all.each_ref().map(String::as_str));
 }
 
-fn with_its_volume(cluster: &Kube) {
+pub(crate) fn a_standby_with_its_volume(cluster: &Kube) {
     let standby = cluster.standby();
     let claim = format!("data-{standby}");
     let _ = cluster.kubectl(&["delete", "persistentvolumeclaim", &claim, "--wait=false"]);

@@ -177,8 +177,7 @@ fn act_as_ingress_controller(cluster: &Kube, http_port: u16) -> Front {
     front
 }
 
-#[test]
-fn the_proxies_answer_acme_challenges_on_port_80() {
+pub(crate) fn the_proxies_answer_acme_challenges_on_port_80() {
     let _machines = Machines::shared();
     let authority = Authority::start(BRIDGE.into());
     let cluster = Kube::declared(&format!(
@@ -201,8 +200,7 @@ fn the_proxies_answer_acme_challenges_on_port_80() {
 }
 
 /// The ACME directory is unreachable, so an order would fail.
-#[test]
-fn a_certificate_that_cert_manager_had_issued_is_taken_over_without_an_order() {
+pub(crate) fn a_certificate_that_cert_manager_had_issued_is_taken_over_without_an_order() {
     let _machines = Machines::shared();
     let acme = "{acme: {directory: \"https://127.0.0.1:9/dir\", challenge: dns-persist-01}}";
     let cluster = Kube::declared(&format!(

@@ -91,8 +91,7 @@ fn a_slow_server_is_not_killed_while_it_restores() {
     assert!(lost.stderr.contains("No value found at bulk/later"), "{lost:#?}");
 }
 
-#[test]
-fn a_server_that_exits_at_start_is_reported_with_its_own_error() {
+pub(crate) fn a_server_that_exits_at_start_is_reported_with_its_own_error() {
     const ERROR: &str = "cannot have DefaultLeaseTTL larger than MaxLeaseTTL";
     let _machines = Machines::shared();
     let cluster =

@@ -18,6 +18,7 @@ mod delivery;
 mod gke;
 mod plugins;
 mod released;
+mod variants;
 
 /// Fields that other managers add to the document's ConfigMap are drift, and are removed before a pod sees them.
 const AS_CONTROLLER: &str = "--field-manager=vaultyard-cluster-controller";
@@ -81,7 +82,6 @@ fn a_cluster_needs_each_permission_that_it_is_granted() {
     );
 }
 
-/// The regular tests cover transit with a ServiceAccount login, and key files with age.
 #[test]
 fn the_transit_engine_of_another_cluster_by_a_token() {
     measured(

@@ -95,8 +95,7 @@ fn reaches_one_server_and_is_rolled_back(
     assert_eq!(cluster.leader(), leader);
 }
 
-#[test]
-fn a_version_that_serves_but_lags() {
+pub(crate) fn a_version_that_serves_but_lags() {
     let back = ["upgrade", "--to", "2.7.2"];
     reaches_one_server_and_is_rolled_back("2.7.2", "2.7.1", deaf, "it has not caught up", &back);
 }

@@ -23,8 +23,7 @@ fn a_clock_outside_the_cas_validity_is_refused_and_nothing_is_changed() {
     Cluster::from_parts(home, &[]).keys_verify();
 }
 
-#[test]
-fn a_clock_jump_stops_no_server_and_loses_no_request() {
+pub(crate) fn a_clock_jump_stops_no_server_and_loses_no_request() {
     // The CA is a day old, so that it is still valid when the clock is two hours behind.
     let home = Home::new();
     home.set_clock(-DAY);

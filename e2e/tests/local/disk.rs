@@ -62,8 +62,7 @@ fn keeps_everything(cluster: Cluster, journal: &Journal) {
     cluster.keys_verify();
 }
 
-#[test]
-fn a_leader_with_a_full_data_disk_is_reported_while_the_others_continue() {
+pub(crate) fn a_leader_with_a_full_data_disk_is_reported_while_the_others_continue() {
     let (mut cluster, disks) = on_disks("data");
     let writing = cluster.start_writing();
     writing.wait_for(20);

@@ -69,8 +69,7 @@ fn an_interrupt_before_ready_exits_with_130_and_the_next_up_works() {
 }
 
 /// A server that is stopped while joining may be left with partial state from which it cannot recover alone.
-#[test]
-fn an_interrupt_while_followers_join_does_not_keep_the_next_up_from_working() {
+pub(crate) fn an_interrupt_while_followers_join_does_not_keep_the_next_up_from_working() {
     let joining = Duration::from_secs(3);
     thread::scope(|scope| {
         for quarter in 0..4 {

@@ -37,8 +37,7 @@ fn all(_: &mut Cluster) -> Vec<String> {
     SERVERS.map(str::to_owned).to_vec()
 }
 
-#[test]
-fn a_killed_standby() {
+pub(crate) fn a_killed_standby() {
     survives(standby, Cluster::kill);
 }
 
@@ -47,8 +46,7 @@ fn a_killed_leader() {
     survives(leader, Cluster::kill);
 }
 
-#[test]
-fn a_terminated_leader() {
+pub(crate) fn a_terminated_leader() {
     survives(leader, |cluster, leader| cluster.signal(leader[0], Signal::TERM));
 }
 

@@ -98,8 +98,7 @@ fn a_seal_and_an_auth_method_become_plugins_in_2_7_and_no_login_fails() {
     assert_eq!(processes(&cluster.stop()), 0, "plugins of killed servers go on");
 }
 
-#[test]
-fn a_plugin_version_is_rolled_out_or_back_and_an_unused_one_is_removed() {
+pub(crate) fn a_plugin_version_is_rolled_out_or_back_and_an_unused_one_is_removed() {
     let (home, radius) = (Home::new(), Radius::start(Ipv4Addr::LOCALHOST.into()));
     home.has_fetched("2.6.2");
     let engine = backend("secret", "notes", "v1.0.0", "");
@@ -146,8 +145,7 @@ fn a_plugin_version_is_rolled_out_or_back_and_an_unused_one_is_removed() {
     cluster.wait_for("without notes", |home, _| listed(home, &["name"]) == json!([["radius"]]));
 }
 
-#[test]
-fn a_seal_whose_new_plugin_does_not_start_costs_one_server_until_it_is_rolled_back() {
+pub(crate) fn a_seal_whose_new_plugin_does_not_start_costs_one_server_until_it_is_rolled_back() {
     let home = Home::new();
     let pin = home.write("pin", "1234\n");
     let seal = format!(

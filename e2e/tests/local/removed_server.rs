@@ -2,8 +2,7 @@
 
 use crate::vault::cluster_of;
 
-#[test]
-fn a_server_that_reports_itself_removed_is_reported_and_reset() {
+pub(crate) fn a_server_that_reports_itself_removed_is_reported_and_reset() {
     let version = vaultyard_e2e::vault_version();
     let (mut cluster, _) = cluster_of(&version);
     let standby = cluster.standby();

@@ -45,8 +45,7 @@ fn a_leader_killed_during_a_rollout_loses_no_acknowledged_write() {
 }
 
 /// A process that has decrypted the keys once can still unseal servers with them.
-#[test]
-fn servers_are_changed_while_key_decryption_is_unavailable() {
+pub(crate) fn servers_are_changed_while_key_decryption_is_unavailable() {
     let google = Google::start(Ipv4Addr::LOCALHOST.into());
     let home = Home::new().with_environment(google.environment());
     let keys = google.keys();
@@ -74,8 +73,7 @@ fn servers_are_changed_while_key_decryption_is_unavailable() {
     assert!(cluster.wait_until_ready().is_ready());
 }
 
-#[test]
-fn no_server_is_touched_while_the_disk_of_another_is_full() {
+pub(crate) fn no_server_is_touched_while_the_disk_of_another_is_full() {
     let (mut cluster, disks) = on_disks("data");
     let writing = cluster.start_writing();
     writing.wait_for(20);

@@ -70,8 +70,7 @@ fn three_servers_become_five_and_three_again_without_a_failed_request() {
     assert_eq!(names(&cluster.wait_until_ready()).len(), 3);
 }
 
-#[test]
-fn a_single_server_becomes_three_and_one_again_with_another_configuration() {
+pub(crate) fn a_single_server_becomes_three_and_one_again_with_another_configuration() {
     let home = Home::new();
     let file = document(&home, 1, "");
     let mut cluster = Cluster::from_parts(home, &["-f", &file]);
@@ -89,8 +88,7 @@ fn a_single_server_becomes_three_and_one_again_with_another_configuration() {
 
 /// The previous servers start first, and the current document is applied afterwards. That does not interrupt
 /// cluster-wide tasks such as a restore test.
-#[test]
-fn interrupted_scaling_resumes() {
+pub(crate) fn interrupted_scaling_resumes() {
     const TESTED: &str = "}, snapshots: {restoreTest: {interval: 168h}";
     let home = Home::new();
     let file = document(&home, 3, TESTED);

@@ -181,8 +181,7 @@ fn give_it_up(cluster: Cluster) {
     assert_eq!(cluster.faults_of(&journal), []);
 }
 
-#[test]
-fn a_crash_while_initialising_with_a_seal_ends_in_one_working_cluster() {
+pub(crate) fn a_crash_while_initialising_with_a_seal_ends_in_one_working_cluster() {
     let other = Other::start();
     std::thread::scope(|scope| {
         for step in ["request", "store-keys", "join"] {

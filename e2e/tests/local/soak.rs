@@ -3,6 +3,7 @@
 mod clean_debian;
 mod delivery;
 mod plugins;
+mod variants;
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -59,8 +59,7 @@ fn audited(home: &Home, server: &str) -> bool {
 }
 
 /// Covers the step that only Vault needs, and Vault's own error messages for invalid shares.
-#[test]
-fn vault_recovers_from_crashes_at_its_own_fault_points() {
+pub(crate) fn vault_recovers_from_crashes_at_its_own_fault_points() {
     let home = Home::new();
     let version = vault_version();
     home.has_vault(&version);

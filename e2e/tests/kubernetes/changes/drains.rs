@@ -25,14 +25,19 @@ pub(crate) fn fails_no_request(cluster: &Kube, planned: impl FnOnce(&Kube)) {
     assert_eq!(cluster.faults_of(&journal), []);
 }
 
-/// Runs the scenarios in sequence on one cluster.
 #[test]
-fn leaders_proxies_and_other_release_changes_are_replaced_as_planned() {
+fn a_drain_and_another_vaultyard_release_fail_no_request() {
     let _machines = Machines::shared();
     let cluster = Kube::patient();
-    for planned in [a_leader, its_node, all_proxies, another_release] {
-        planned(&cluster);
-    }
+    its_node(&cluster);
+    another_release(&cluster);
+}
+
+pub(crate) fn only_an_unplanned_termination_fails_requests() {
+    let _machines = Machines::shared();
+    let cluster = Kube::patient();
+    a_leader(&cluster);
+    all_proxies(&cluster);
     an_unplanned_leader_loss_fails_requests(&cluster);
 }
 

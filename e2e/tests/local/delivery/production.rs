@@ -73,8 +73,7 @@ fn delivered(overlay: &str) -> Home {
     home
 }
 
-#[test]
-fn with_auto_unseal_its_copy_reaches_the_seal_and_nothing_else() {
+pub(crate) fn with_auto_unseal_its_copy_reaches_the_seal_and_nothing_else() {
     let (seal, outside) = (Other::start(), Outside::at(Ipv4Addr::LOCALHOST.into(), 0));
     let home = delivered(&(seal.spec() + "  ingress: {proxy: {open: [metrics]}}\n"));
     let _ = in_production(&home, SET_UP);

@@ -107,8 +107,7 @@ fn cluster_with_a_stale_join() -> Option<Cluster> {
     after_join.contains("waiting for unseal keys to be supplied").then_some(cluster)
 }
 
-#[test]
-fn a_sealed_leader_that_hangs_in_unseal_is_restarted_with_its_data() {
+pub(crate) fn a_sealed_leader_that_hangs_in_unseal_is_restarted_with_its_data() {
     // Sometimes the loop itself completes the join, and leaves nothing behind.
     let mut cluster = (0..12).find_map(|_| cluster_with_a_stale_join()).unwrap();
     let operator = |home: &Home, status: &Status, command: &str| {
