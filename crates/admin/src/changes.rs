@@ -190,9 +190,9 @@ fn server_by_name<'a>(status: &'a Status, name: &str) -> Option<&'a Server> {
 /// Returns the state of a server in one word.
 pub fn state(server: &Server) -> &'static str {
     match (server.initialized, server.sealed) {
-        (None, _) | (_, None) => "silent",
-        (Some(false), _) => "uninitialised",
+        (Some(false), Some(_)) => "uninitialised",
         (_, Some(true)) => "sealed",
+        (None, _) | (_, None) => "silent",
         (_, Some(false)) => "unsealed",
     }
 }

@@ -11,6 +11,7 @@ pub(crate) mod environment;
 mod exact_spec;
 pub mod exec;
 pub mod held_requests;
+mod holds;
 mod import;
 pub mod install;
 pub mod login;
@@ -81,8 +82,15 @@ impl Kubernetes {
         &self,
         work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
     ) -> Result<T> {
+        self.refuse_sealed().await?;
         let run = async |client: &_, login| settings::with_login(client, login, work).await;
         login::as_administrator(self.cluster().await?, run).await?
+    }
+
+    /// Fails if the cluster is sealed.
+    pub async fn refuse_sealed(&self) -> Result<()> {
+        let ClusterHandle { api, names } = self.cluster().await?;
+        holds::refuse_sealed(api, names).await
     }
 
     /// Returns the API client.
@@ -128,6 +136,7 @@ impl ClusterAdmin for Kubernetes {
     }
 
     async fn log_in(&self) -> Result<AdminSession> {
+        self.refuse_sealed().await?;
         login::log_in(self.cluster().await?).await
     }
 
@@ -168,6 +177,8 @@ impl ClusterAdmin for Kubernetes {
 
     async fn authorize(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {
         let release = request.release(progress).await?;
+        holds::refuse_sealed(self.api().await?, &Names::for_cluster(&request.document.cluster))
+            .await?;
         protection::change(self.api().await?, &request.document.cluster, release).await
     }
 
@@ -196,6 +207,7 @@ impl ClusterAdmin for Kubernetes {
         request: &ApplyRequest,
         progress: &Progress,
     ) -> Result<()> {
+        self.refuse_sealed().await?;
         rollback::Steps::new(self, restore, request, progress).await?.check().await
     }
 

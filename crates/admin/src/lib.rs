@@ -5,6 +5,7 @@
 
 pub mod changes;
 mod endpoint;
+mod holds;
 pub mod images;
 pub mod kubernetes;
 pub mod local;
@@ -12,6 +13,7 @@ mod location;
 mod observation;
 mod plan;
 mod published;
+mod record;
 pub mod repair;
 mod request;
 mod rollback;
@@ -36,10 +38,12 @@ use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings};
 use vaultyard_vault::verification::replay::Replayed;
 
 pub use endpoint::{AdminSession, Endpoint};
+pub use holds::HoldAdmin;
 pub use location::{Caller, DELIVERY_VARIABLE, KubernetesLocation, Location};
 pub use observation::{Activity, Observation};
 pub use plan::{DestroyPlan, Plan, RestorePlan};
 pub use published::{WaitLimits, until_published, until_resolved};
+pub use record::record_action;
 pub use request::{Applied, ApplyRequest, DestroyOptions, Protection, ServerChange, Takeover};
 pub use rollback::Declared;
 pub use saved_plan::SavedPlan;

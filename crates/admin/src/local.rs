@@ -4,6 +4,7 @@ mod apply;
 mod copy;
 mod destroy;
 mod guard;
+mod holds;
 mod import;
 mod observe;
 mod plan;
@@ -79,6 +80,7 @@ impl Local {
         work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
     ) -> Result<T> {
         self.locate().await?;
+        self.refuse_sealed()?;
         let known = self.known()?;
         let roots = read_text(&known.state.paths().pki().join("ca/root.crt"))?;
         let tls = client_config(roots.as_bytes(), None, &["http/1.1"]).map_err(failed)?;
@@ -141,6 +143,7 @@ impl ClusterAdmin for Local {
 
     async fn log_in(&self) -> Result<AdminSession> {
         let known = self.known()?;
+        self.refuse_sealed()?;
         refuse_login_to_copy(&known.document.cluster)?;
         let LoggedIn { login, server, .. } = login::log_in(&known).await?;
         Ok(AdminSession { login, host: server.to_string() })
@@ -175,6 +178,7 @@ impl ClusterAdmin for Local {
     }
 
     async fn authorize(&self, _: &ApplyRequest, _: &Progress) -> Result<()> {
+        self.refuse_sealed()?;
         self.guard()
     }
 
@@ -183,6 +187,7 @@ impl ClusterAdmin for Local {
     }
 
     async fn apply(&self, request: &ApplyRequest, progress: &Progress) -> Result<Applied> {
+        self.refuse_sealed()?;
         apply::apply(self, request, progress).await
     }
 
@@ -191,6 +196,7 @@ impl ClusterAdmin for Local {
     }
 
     async fn up(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {
+        self.refuse_sealed()?;
         start::up(self, request, progress).await
     }
 
@@ -204,6 +210,7 @@ impl ClusterAdmin for Local {
         request: &ApplyRequest,
         progress: &Progress,
     ) -> Result<()> {
+        self.refuse_sealed()?;
         rollback::check(self, restore, request, progress).await
     }
 

@@ -26,6 +26,8 @@ pub enum Activity {
     Stopped,
     /// It has no status, for this reason.
     Unknown(String),
+    /// An operator has sealed or paused it, as described here.
+    Held(String),
     /// It reports a status.
     Running {
         /// The reported status.

@@ -11,7 +11,7 @@ use crate::location::no_leader;
 
 /// Reports the statuses that `next` returns until one is `Ready` and passes `is_current`, which sees every status.
 ///
-/// `next` sets the pace, and returns `None` while there is no status. `hint` is for the timeout.
+/// Fails as soon as the cluster is sealed. `next` sets the pace, and returns `None` while there is no status. `hint` is for the timeout.
 pub(crate) async fn until_ready(
     (timeout, hint): (Duration, &str),
     progress: &Progress,
@@ -19,18 +19,28 @@ pub(crate) async fn until_ready(
     mut is_current: impl AsyncFnMut(&Status) -> Result<bool>,
 ) -> Result<Status> {
     let mut reason = "there is no status".to_owned();
+    let mut pause = None;
     let ready = async {
         loop {
             let Some(status) = next().await? else { continue };
+            if let Some(seal) = status.seal() {
+                return Err(Failure::text(Kind::Refused, &seal.message));
+            }
             progress.waiting(&status.reason);
             reason.clone_from(&status.reason);
             if is_current(&status).await? && status.is_ready() {
                 return Ok(status);
             }
+            let now = status.pause().map(|pause| pause.message.clone());
+            if let Some(now) = now.as_ref().filter(|_| now != pause) {
+                progress.warn(format!("Note: {now}"));
+            }
+            pause = now;
         }
     };
     let ready = tokio::time::timeout(timeout, ready).await;
-    ready.unwrap_or_else(|_| Err(not_ready(timeout, &reason).hint(hint)))
+    ready
+        .unwrap_or_else(|_| Err(not_ready(timeout, &reason).hint(pause.as_deref().unwrap_or(hint))))
 }
 
 /// Returns the leader of a rehearsal's original. A leader change there must not count as a failure of the release.

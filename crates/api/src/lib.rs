@@ -2,6 +2,7 @@
 
 mod control;
 mod dns;
+pub mod holds;
 mod images;
 pub mod keys;
 mod listings;

@@ -4,6 +4,7 @@ mod certificates;
 mod delivery;
 mod dns;
 mod help;
+pub(crate) mod holds;
 pub(crate) mod images;
 mod init;
 mod keys;
@@ -169,6 +170,14 @@ Examples:
         #[arg(long, default_value_t = 100, value_name = "LINES")]
         tail: usize,
     },
+    /// Seal all servers, and keep them sealed until `unseal`
+    Seal(holds::Seal),
+    /// Unseal the servers after `seal`
+    Unseal(holds::Unseal),
+    /// Suspend rollouts, drift correction and self-healing for manual work
+    Pause(holds::Pause),
+    /// Resume automation after `pause`
+    Resume(holds::Resume),
     /// Print environment variables for your shell (BAO_ADDR, VAULT_ADDR, ...)
     #[command(after_help = "\
 On Kubernetes, if the proxies have no Ingress or Gateway, a background process forwards a local port \

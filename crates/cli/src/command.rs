@@ -14,6 +14,7 @@ mod env;
 mod explain;
 #[cfg(feature = "fault-injection")]
 mod fault_points;
+mod holds;
 mod images;
 mod init;
 mod keys;
@@ -85,6 +86,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Logs { server, follow, tail }, Kubernetes) => {
             wait(logs::kubernetes::run(common, server.as_deref(), follow, tail))
         }
+        (Command::Seal(seal), _) => wait(holds::seal(common, &seal)),
+        (Command::Unseal(unseal), _) => wait(holds::unseal(common, &unseal)),
+        (Command::Pause(pause), _) => wait(holds::pause(common, &pause)),
+        (Command::Resume(resume), _) => wait(holds::resume(common, &resume)),
         (Command::Env { .. }, Local) => env::local::run(common),
         (Command::Env { forward_for: None }, Kubernetes) => wait(env::kubernetes::run(common)),
         (Command::Env { forward_for: Some(session) }, Kubernetes) => {

@@ -6,6 +6,7 @@ mod nodes;
 mod observe;
 mod operations;
 mod other_controller;
+mod pause;
 mod reports;
 mod revisions;
 pub mod rolling;
@@ -16,13 +17,15 @@ use std::convert::Infallible;
 use serde_json::Value;
 use tokio::sync::watch;
 use tracing::{info, warn};
+use vaultyard_api::holds::encode;
 use vaultyard_api::object::{VaultCluster, set_current_replicas};
-use vaultyard_render::kubernetes::config_map::{self, ROLLBACK_FILE};
+use vaultyard_model::port::clock::Clock;
+use vaultyard_render::kubernetes::config_map::{self, ROLLBACK_FILE, SEAL_FILE};
 use vaultyard_render::kubernetes::controllers::CLUSTER;
 use vaultyard_render::kubernetes::{Ports, Release, at_rest, workload_of};
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::system;
+use vaultyard_runtime::system::{self, SystemClock};
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::event::Recorder;
 
@@ -56,6 +59,7 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
     let mut followed = Followed::default();
     let mut before: Option<ScaleInputs> = None;
     loop {
+        let looked = SystemClock.now();
         followed.look(&context.api, &context.names, now.as_ref()).await?;
         let mut scale_inputs = None;
         if let (Some(now), Some(Document { cluster, .. })) = (&mut now, &followed.document) {
@@ -67,9 +71,18 @@ async fn work(context: &Context) -> Result<Infallible, Failure> {
             scale_inputs = Some((VaultCluster::new(now).generation, servers, runs));
         }
         let membership = Membership::after(before.as_ref(), scale_inputs.as_ref());
-        now = tokio::select! {
+        let changed = tokio::select! {
             failure = keep(context, &release, &object, now.as_ref(), membership, &followed) => return failure,
-            other = declared::next(&mut changes, now.as_ref()) => other?,
+            other = declared::next(&mut changes, now.as_ref()) => Some(other?),
+            () = pause::expiry(&followed.holds, looked) => None,
+        };
+        now = match changed {
+            Some(changed) => changed,
+            // The rollout resumes from the status, which has changed since the object was last read.
+            None => {
+                changes = Box::pin(object.watch());
+                declared::next(&mut changes, None).await?
+            }
         };
         before = scale_inputs;
     }
@@ -105,7 +118,7 @@ async fn keep(
     object: &ClusterObject,
     declared: Option<&Value>,
     membership: Membership,
-    Followed { document, refused, protection, rollback }: &Followed,
+    Followed { document, refused, protection, rollback, holds, deferred }: &Followed,
 ) -> Result<Infallible, Failure> {
     let Some(declared) = declared else {
         context.blocking_error.set(None);
@@ -127,7 +140,13 @@ async fn keep(
     if let Some(rollback) = rollback {
         config_map::add(&mut working, &context.names, ROLLBACK_FILE, &rollback.snapshot);
     }
-    let objects = if stopped { at_rest(working) } else { working };
+    if let Some(seal) = &holds.seal {
+        config_map::add(&mut working, &context.names, SEAL_FILE, &encode(seal));
+    }
+    let objects = if stopped { pause::mark_stopped(at_rest(working)) } else { working };
+    let now = SystemClock.now();
+    holds.why_sealed().iter().chain(&holds.why_paused(now)).for_each(|why| warn!("{why}"));
+    let paused = holds.pause_at(now).is_some();
     let (drift, servers) = (watch::channel(None).0, watch::channel(None).0);
     let optional = watch::channel(None).0;
     let events = Recorder::new(context.api.clone(), MANAGER, declared, context.names.events());
@@ -135,14 +154,31 @@ async fn keep(
         apply::Outcomes { drift: &drift, events: &events, optional: &optional, servers: &servers };
     let beside = status::Beside {
         stopped,
+        holds,
+        paused,
+        deferred: *deferred,
         refused: refused.as_deref(),
         drift: &drift,
         optional: &optional,
         servers: &servers,
         events: &events,
     };
+    let apply = async {
+        match paused {
+            true => {
+                apply::once(
+                    context,
+                    cluster,
+                    pause::still_applied(context, objects).await?,
+                    &servers,
+                )
+                .await
+            }
+            false => apply::keep(context, cluster, objects, outcomes).await,
+        }
+    };
     tokio::select! {
-        never = apply::keep(context, cluster, objects, outcomes) => match never? {},
+        never = apply => match never? {},
         failure = status::keep(context, cluster, object, declared, membership, beside) => failure,
     }
 }

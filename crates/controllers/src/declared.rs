@@ -15,6 +15,7 @@ use vaultyard_manifest::{API_VERSION, KIND, Target};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::change::{self, Violation};
+use vaultyard_plan::holds::Holds;
 use vaultyard_render::kubernetes::pod::DOCUMENT_FILE;
 use vaultyard_render::kubernetes::{Names, Object};
 use vaultyard_runtime::document::{self, Document};
@@ -26,7 +27,7 @@ use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 
 use super::protection::{self, Allowed};
-use super::{rollback, version_change};
+use super::{holds, rollback, version_change};
 use crate::error::ControllerError;
 
 /// The field manager for objects that the user applies.
@@ -143,6 +144,10 @@ pub(crate) struct Followed {
     pub(crate) protection: Option<Protection>,
     /// The rollback for which new pods discard their data.
     pub(crate) rollback: Option<Restore>,
+    /// The seal and the pause.
+    pub(crate) holds: Holds,
+    /// Whether the declared document is valid, but is not accepted until the pause is over.
+    pub(crate) deferred: bool,
 }
 
 impl Followed {
@@ -156,10 +161,15 @@ impl Followed {
         if self.document.is_none() {
             // A previous controller may have accepted an earlier document.
             self.protection = protection::kept(api, names).await?;
+            self.holds.seal = holds::stored_seal(api, names).await?;
             self.document = followed(api, names).await.map_err(failed)?;
         }
         let object = declared.unwrap_or(&Value::Null);
         let allowed = Allowed::new(self.protection.take(), object, SystemClock.now());
+        self.holds = holds::in_effect(self.holds.seal.take(), object, allowed.by_hand().is_ok());
+        // A stopped cluster accepts its document, because a rollback with a restore changes it then.
+        let defers = self.holds.pause_at(SystemClock.now()).is_some() && !is_stopped(object);
+        self.deferred = false;
         self.refused = match declared.map(|object| read(object, names)) {
             None => None,
             Some(Err(failure)) => Some(failure.message().to_owned()),
@@ -174,7 +184,9 @@ impl Followed {
                     Ok(()) => cannot_follow(before, &document, declared),
                     Err(failure) => Some(failure.message().to_owned()),
                 };
-                if refused.is_none() {
+                let is_new = before.is_some_and(|before| before.cluster != document.cluster);
+                self.deferred = defers && is_new && refused.is_none();
+                if refused.is_none() && !self.deferred {
                     self.document = Some(document);
                 }
                 refused

@@ -11,7 +11,7 @@ use vaultyard_target_kubernetes::Api;
 use vaultyard_target_kubernetes::pod::{Paths, files};
 
 use super::pod::ServerPod;
-use super::{key_store, plugins, rollback};
+use super::{key_store, plugins, rollback, sealing};
 
 /// The poll interval for the files.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -25,7 +25,12 @@ pub async fn run() -> Result<(), Failure> {
         refuse_foreign_data(&pod.cluster).await?;
         plugins::fetch(&pod.cluster).await?;
         rollback::discard_data(&paths)?;
-        files::prepare(&paths, &pod.server, &pod.configuration()).map_err(failed)?;
+        let prepare = if sealing::starts_sealed(&pod).await? {
+            files::prepare_sealed
+        } else {
+            files::prepare
+        };
+        prepare(&paths, &pod.server, &pod.configuration()).map_err(failed)?;
     }
     Ok(())
 }

@@ -149,7 +149,8 @@ impl SettingsReconciler {
 #[async_trait]
 impl Reconciler for SettingsReconciler {
     async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
-        if self.task.is_idle() && self.applier.is_mine() {
+        let is_paused = crate::holds::requested(&self.cluster.borrow()).pause_at(now).is_some();
+        if self.task.is_idle() && self.applier.is_mine() && !is_paused {
             self.start_if_due(now);
         }
         if let Some(attempt) = self.task.result().await {

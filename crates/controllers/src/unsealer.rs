@@ -33,6 +33,7 @@ use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::port::server::Server;
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
+use vaultyard_plan::holds::Holds;
 use vaultyard_plan::reconcilers;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::identities;
@@ -47,7 +48,7 @@ use vaultyard_runtime::system::{self, SystemClock};
 use vaultyard_snapshots::repository::SnapshotRepository;
 use vaultyard_target_kubernetes::Api;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
-use vaultyard_target_kubernetes::pod::{Looker, Paths, PodHost, watch_server};
+use vaultyard_target_kubernetes::pod::{Looker, Paths, PodHost, gate, watch_server};
 use vaultyard_vault::Client;
 
 use super::configuring::PodConfiguration;
@@ -68,7 +69,7 @@ use super::snapshots::SnapshotReconciler;
 use super::throw_away::{self, ThrowAwayServer};
 use super::trusted::{self, Trusted};
 use super::unsealer_api::{Begun, UnsealerApi};
-use super::{key_store, named, peer_api, probes, sites, unseal_log_sync};
+use super::{key_store, named, peer_api, probes, sealing, sites, unseal_log_sync};
 use crate::error::ControllerError;
 
 /// The delay between attempts to open the key store.
@@ -96,6 +97,14 @@ pub async fn run() -> Result<(), Failure> {
     let (declared_in, declared) = watch::channel(Value::Null);
     let mut loops = JoinSet::new();
     loops.spawn(read_on_change(object, declared_in));
+    if gate::is_closed(&Paths::default()) {
+        return tokio::select! {
+            failure = sealing::stay_sealed(&pod, declared) => failure,
+            _ = stops.next() => Ok(()),
+        };
+    }
+    let (holds_in, holds) = watch::channel(Holds::default());
+    loops.spawn(sealing::follow(declared.clone(), holds_in));
     let part = Part::first(declared.clone(), &pod).await;
     let pod = Arc::new(pod.among(part.replica_count));
     let over = part.is_over(&pod, declared.clone());
@@ -123,7 +132,13 @@ pub async fn run() -> Result<(), Failure> {
             let others = pod.cluster.wanted().into_iter().filter(|server| *server != pod.server);
             named::all(&target_ports.api, &pod.names, others).await;
         }
-        target_ports.start(declared, &unsealer_api, inner_listener, &mut running, &mut loops)?;
+        target_ports.start(
+            (declared, holds),
+            &unsealer_api,
+            inner_listener,
+            &mut running,
+            &mut loops,
+        )?;
         let ended = tokio::select! {
             Some(_) = running.tasks.join_next() => "a reconciler",
             Some(_) = loops.join_next() => "a background task",
@@ -239,7 +254,7 @@ impl PodPorts {
 
     fn start(
         self,
-        declared: watch::Receiver<Value>,
+        (declared, holds): (watch::Receiver<Value>, watch::Receiver<Holds>),
         unsealer_api: &Arc<UnsealerApi>,
         inner_listener: TcpListener,
         running: &mut Running,
@@ -301,6 +316,7 @@ impl PodPorts {
             server: Some(pod.server.clone()),
             generation: watch::channel(0).1,
             observed: observed.clone(),
+            holds: holds.clone(),
             store: self.store,
             encryption: self.encryption,
             stores,
@@ -452,6 +468,7 @@ impl PodPorts {
             reconciler_reports,
             key_beside_data,
             overdue: watch::channel(false).1,
+            holds,
             probed,
             asked: looks_asked,
             observed: observed_in,

@@ -43,11 +43,11 @@ use super::change::Changer;
 use super::handover::Sockets;
 use super::names;
 use super::prepare::{Prepared, replica_count};
-use crate::control;
 use crate::control::server::Desk;
 use crate::error::DaemonError;
 use crate::members::Members;
 use crate::server_repair::Repairer;
+use crate::{control, holds};
 
 /// The timeout for a reconciler to finish its current round. Initialising takes up to 9 s.
 const LAST_ROUND: Duration = Duration::from_secs(30);
@@ -143,8 +143,11 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
         .inherit(handover.processes(target_ports.cluster(), target_ports.paths())?);
     let sockets = Sockets::open(handover, target_ports.layout())?;
     let listeners = Listeners::open(&target_ports, &sockets).await?;
-    let channels =
-        Channels::new(target_ports.cluster().clone(), replica_count(target_ports.layout()));
+    let channels = Channels::new(
+        target_ports.cluster().clone(),
+        replica_count(target_ports.layout()),
+        holds::read(target_ports.paths())?,
+    );
     let (change, changes) = mpsc::channel(1);
     let changer = Changer {
         known: target_ports.prepared.known(),
@@ -158,13 +161,14 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     let names = listeners.dns.handle();
     let mut lasting = JoinSet::new();
     lasting.spawn(changer.run(changes));
+    lasting.spawn(holds::follow(target_ports.paths().clone(), channels.holds.clone()));
     lasting.spawn(answer_names(listeners.dns));
     let mut registry = listeners.registry;
     let conditions = Conditions(channels.status.subscribe());
     registry.sub_registry_with_prefix("vaultyard").register_collector(Box::new(conditions));
     lasting.spawn(metrics::serve(listeners.metrics, registry));
     let (mut servers, mut supervisors) = (BTreeMap::new(), JoinSet::new());
-    start_servers(&target_ports, &mut servers, &mut supervisors);
+    start_servers(&target_ports, &channels, &mut servers, &mut supervisors);
     let (looks, asked) = Looks::new();
     let members = members(&target_ports, &servers, looks);
     let mut cluster_reconcilers =
@@ -217,6 +221,7 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
 /// Starts a supervisor, and thus the process, for each server that has none.
 fn start_servers(
     target_ports: &TargetPorts,
+    channels: &Channels,
     servers: &mut BTreeMap<ServerName, Supervised>,
     supervisors: &mut JoinSet<()>,
 ) {
@@ -226,7 +231,7 @@ fn start_servers(
         }
         let (launcher, clock) = (target_ports.launcher.clone(), target_ports.clock.clone());
         let (handle, supervisor) = supervise(place.name.clone(), launcher, clock);
-        supervisors.spawn(supervisor.run());
+        supervisors.spawn(supervisor.with_holds(channels.holds.subscribe()).run());
         servers.insert(place.name.clone(), handle);
     }
 }
@@ -306,7 +311,12 @@ impl Assembly {
             }
         }
         self.proxy.handle.set_servers(&listeners::servers(layout)).map_err(failed)?;
-        start_servers(&self.target_ports, &mut self.servers, &mut self.tasks.supervisors);
+        start_servers(
+            &self.target_ports,
+            &self.channels,
+            &mut self.servers,
+            &mut self.tasks.supervisors,
+        );
         let (looks, asked) = Looks::new();
         let members = members(&self.target_ports, &self.servers, looks);
         self.cluster_reconcilers.set_servers(&self.target_ports, members)?;
@@ -355,6 +365,7 @@ impl Assembly {
             reconciler_reports,
             key_beside_data: target_ports.key_storage.encryption.describe().key_beside_data,
             overdue: channels.overdue.subscribe(),
+            holds: channels.holds.subscribe(),
             probed: probed.subscribe(),
             asked,
             observed: channels.observed.clone(),

@@ -11,6 +11,7 @@ pub mod control;
 pub mod document;
 pub mod error;
 pub mod handover;
+pub mod holds;
 pub mod import;
 mod isolation;
 pub mod keys;

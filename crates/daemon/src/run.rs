@@ -24,6 +24,8 @@ pub enum Outcome {
     Degraded(Failure),
     /// The cluster has lost quorum. It keeps running, because `recover` and `snapshot restore` need the servers.
     QuorumLost(String),
+    /// The cluster is sealed, for this reason. This process keeps running, and starts the servers once it is unsealed.
+    Sealed(String),
 }
 
 /// Returns the outcome of a wait that has failed.
@@ -60,6 +62,9 @@ pub async fn until_ready(
             let now = status.borrow_and_update().clone();
             if let Some(now) = now {
                 let summary = api::Status::from(&now);
+                if summary.seal().is_some() {
+                    return Ok(Outcome::Sealed(now.reason));
+                }
                 for milestone in tracker.news(&summary) {
                     progress.done(milestone);
                 }

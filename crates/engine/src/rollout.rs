@@ -14,6 +14,7 @@ use vaultyard_model::observed::{Observed, ServerSeen, State};
 use vaultyard_model::port::host::HostError;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::port::rollout::{Rollout, RolloutPosition};
+use vaultyard_plan::holds::Holds;
 use vaultyard_plan::rollout::{self, Next, Wanted};
 
 /// How long a rollout may be held after it has replaced a server. After that the change is presumed faulty, and the
@@ -32,6 +33,7 @@ const LOOKS: u32 = 2;
 pub struct Roller {
     port: Arc<dyn Rollout>,
     observed: watch::Receiver<Option<Observed>>,
+    holds: watch::Receiver<Holds>,
     /// The time of the last observation seen here.
     looked: Duration,
     /// The number of observations still to skip.
@@ -70,7 +72,14 @@ impl Roller {
     pub fn new(port: Arc<dyn Rollout>, observed: watch::Receiver<Option<Observed>>) -> Self {
         let (looked, blind) = (Duration::ZERO, 0);
         let (led, begins) = (None, Begins::Fresh);
-        Self { port, observed, looked, blind, led, begins, way: None, failed: None }
+        let holds = watch::channel(Holds::default()).1;
+        Self { port, observed, holds, looked, blind, led, begins, way: None, failed: None }
+    }
+
+    /// Suspends the rollout while the cluster is sealed or paused.
+    #[must_use]
+    pub fn with_holds(self, holds: watch::Receiver<Holds>) -> Self {
+        Self { holds, ..self }
     }
 
     /// Resumes a rollout in progress. The servers that it already changed must still become healthy.
@@ -85,7 +94,7 @@ impl Roller {
         Self { begins: Begins::Frozen(why), ..self }
     }
 
-    async fn advance(&mut self) -> Result<ReconcileOutcome, HostError> {
+    async fn advance(&mut self, now: Timestamp) -> Result<ReconcileOutcome, HostError> {
         let position = self.port.position().await?;
         let seen = self.look();
         for server in seen.iter().flat_map(|seen| well(seen, &position)) {
@@ -108,6 +117,14 @@ impl Roller {
         // A new `apply` or a newly stale server starts a new rollout.
         self.way.take_if(|way| way.is_other(&position));
         let frozen = self.why_frozen();
+        let suspended = self.holds.borrow().why_suspended(now);
+        if let Some(why) = suspended {
+            // The time of a hold counts towards no timeout.
+            self.led = None;
+            self.way.iter_mut().for_each(|way| way.held = None);
+            let waits = ReconcileOutcome { next: IDLE_INTERVAL, ..left.waits(&why) };
+            return Ok(frozen.map_or(waits, stays_frozen));
+        }
         let Some(seen) = seen else {
             return Ok(frozen.map_or_else(|| left.waits("checking the servers"), stays_frozen));
         };
@@ -267,8 +284,8 @@ impl ActiveRollout {
 
 #[async_trait]
 impl Reconciler for Roller {
-    async fn reconcile(&mut self, _: Timestamp) -> ReconcileOutcome {
-        let failed = match self.advance().await {
+    async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
+        let failed = match self.advance(now).await {
             Ok(round) => {
                 self.failed = None;
                 return round;

@@ -16,6 +16,7 @@ use vaultyard_model::port::host::{Host, HostError, Signal};
 use vaultyard_model::port::launcher::{Launcher, Running, SignalKind};
 use vaultyard_model::usage::Usage;
 use vaultyard_plan::health_issue::ExitText;
+use vaultyard_plan::holds::Holds;
 use vaultyard_plan::restart;
 
 /// The grace period before SIGKILL. A server sleeps for up to 10 s after stepping down, and a hung one never exits.
@@ -68,6 +69,7 @@ pub struct Supervisor {
     commands: mpsc::Receiver<(Command, Reply)>,
     process: watch::Sender<ProcessSeen>,
     last_end: watch::Sender<Option<LastEnd>>,
+    holds: watch::Receiver<Holds>,
     /// The number of consecutive unexpected exits.
     times: u32,
 }
@@ -95,6 +97,7 @@ pub fn supervise(
         commands: received,
         process: publish,
         last_end: note,
+        holds: watch::channel(Holds::default()).1,
         times: 0,
     };
     (handle, supervisor)
@@ -111,9 +114,15 @@ enum End {
 }
 
 impl Supervisor {
+    /// Makes the supervisor kill the process when the cluster is sealed, and start none until it is unsealed.
+    #[must_use]
+    pub fn with_holds(self, holds: watch::Receiver<Holds>) -> Self {
+        Self { holds, ..self }
+    }
+
     /// Keeps the server running until it is stopped or every handle is dropped.
     pub async fn run(mut self) {
-        loop {
+        while self.until_unsealed().await {
             let end = match self.launcher.launch(&self.server).await {
                 Ok(running) => self.live(running.as_ref()).await,
                 Err(error) => {
@@ -127,8 +136,23 @@ impl Supervisor {
                 End::Stopped => false,
             };
             if !go_on {
-                self.process.send_replace(ProcessSeen::Stopped);
-                return;
+                break;
+            }
+        }
+        self.process.send_replace(ProcessSeen::Stopped);
+    }
+
+    /// Waits while the cluster is sealed. Returns `false` if a stop was requested.
+    async fn until_unsealed(&mut self) -> bool {
+        loop {
+            tokio::select! {
+                biased;
+                () = until_sealed_is(false, self.holds.clone()) => return true,
+                received = self.commands.recv() => {
+                    if self.obey_without_process(received).await == Some(false) {
+                        return false;
+                    }
+                }
             }
         }
     }
@@ -152,6 +176,11 @@ impl Supervisor {
                     if let Some(end) = self.obey(received, running, started).await {
                         return end;
                     }
+                }
+                () = until_sealed_is(true, self.holds.clone()) => {
+                    warn!(server = %self.server, pid, "killing the server: the cluster is sealed");
+                    self.end(running, Signal::Kill).await;
+                    return End::Asked;
                 }
                 _ = audit_check.tick() => self.rotate_audit(running).await,
             }
@@ -226,19 +255,7 @@ impl Supervisor {
                     }
                 }
                 received = self.commands.recv() => {
-                    let Some((command, answer)) = received else { return false };
-                    let (result, go_on) = match command {
-                        Command::Reload => (Err(self.error("reload", "its process has exited")), None),
-                        Command::Restart(..) => (Ok(()), Some(true)),
-                        Command::RestartProcess(..) => (Ok(()), None),
-                        Command::Wipe => {
-                            (self.launcher.remove_data(&self.server).await, Some(true))
-                        }
-                        Command::Edit(edit) => (self.edit(edit).await, Some(true)),
-                        Command::Stop(_) => (Ok(()), Some(false)),
-                    };
-                    answer.send(result).ok();
-                    if let Some(go_on) = go_on {
+                    if let Some(go_on) = self.obey_without_process(received).await {
                         return go_on;
                     }
                 }
@@ -249,6 +266,21 @@ impl Supervisor {
     async fn edit(&self, edit: Edit) -> Result<(), HostError> {
         let edited = tokio::task::spawn_blocking(edit).await.map_err(io::Error::other).flatten();
         edited.map_err(|error| self.error("change the data of", &error.to_string()))
+    }
+
+    /// Executes a command while no process runs. Returns whether to start one, if the command decides that.
+    async fn obey_without_process(&self, received: Option<(Command, Reply)>) -> Option<bool> {
+        let Some((command, answer)) = received else { return Some(false) };
+        let (result, go_on) = match command {
+            Command::Reload => (Err(self.error("reload", "its process has exited")), None),
+            Command::Restart(..) => (Ok(()), Some(true)),
+            Command::RestartProcess(..) => (Ok(()), None),
+            Command::Wipe => (self.launcher.remove_data(&self.server).await, Some(true)),
+            Command::Edit(edit) => (self.edit(edit).await, Some(true)),
+            Command::Stop(_) => (Ok(()), Some(false)),
+        };
+        answer.send(result).ok();
+        go_on
     }
 
     /// Returns the free space on the server's disk, in bytes.
@@ -269,6 +301,13 @@ impl Supervisor {
 
     fn error(&self, what: &str, why: &str) -> HostError {
         HostError { what: format!("{what} {}", self.server), why: why.to_owned() }
+    }
+}
+
+/// Waits until the cluster is sealed, or until it is not.
+async fn until_sealed_is(sealed: bool, mut holds: watch::Receiver<Holds>) {
+    if holds.wait_for(|holds| holds.seal.is_some() == sealed).await.is_err() {
+        std::future::pending().await
     }
 }
 

@@ -18,6 +18,7 @@ use vaultyard_model::port::server::Server;
 use vaultyard_model::status::{Phase, Status};
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
+use vaultyard_plan::holds::Holds;
 use vaultyard_plan::reached::Reached;
 use vaultyard_plan::status;
 use vaultyard_plan::watchdog::{self, Ailment};
@@ -61,6 +62,8 @@ pub struct Watcher {
     pub key_beside_data: bool,
     /// Whether the wait for the first `Ready` has timed out.
     pub overdue: watch::Receiver<bool>,
+    /// The seal and the pause, which suspend the watchdog.
+    pub holds: watch::Receiver<Holds>,
     /// The prober's latest result.
     pub probed: watch::Receiver<Probed>,
     /// Requests for an immediate observation.
@@ -99,11 +102,15 @@ impl Watcher {
             history = history.after(&seen, usize::from(cluster.servers.replicas.quorum()));
             let busy_mending = mending.as_ref().is_some_and(|task| !task.is_finished());
             let remedy = watchdog::remedy(&seen, &history, cluster.servers.time_limit());
-            if let Some(remedy) = remedy.filter(|_| !busy_mending) {
+            let holds = self.holds.borrow_and_update().clone();
+            let may_mend = !busy_mending && holds.why_suspended(seen.at).is_none();
+            if let Some(remedy) = remedy.filter(|_| may_mend) {
                 history = history.after_remedy(&remedy, seen.uptime);
                 mending = self.apply_remedy(remedy);
             }
-            let status = self.compose(&cluster, &seen, &history);
+            let mut status = self.compose(&cluster, &seen, &history);
+            let is_stopped = |it: &ServerSeen| it.pid().is_none() && it.health.is_err();
+            holds.show(&mut status, seen.at, |it| seen.servers.get(it).is_some_and(is_stopped));
             let settled = status.phase == Phase::Ready;
             let now = shape_of(&seen);
             if now != shape {
@@ -122,6 +129,7 @@ impl Watcher {
                 () = sleep(pause) => {}
                 () = changes(&self.servers, &seen), if settled => {}
                 () = self.asked.wait() => {}
+                Ok(()) = self.holds.changed() => {}
                 Ok(()) = self.probed.changed() => sleep(BUSY).await,
             }
         }
@@ -224,11 +232,15 @@ mod tests {
     use std::task::Poll;
 
     use vaultyard_model::Version;
+    use vaultyard_model::port::server::CallError;
+    use vaultyard_plan::holds::Hold;
+    use vaultyard_testkit::fake_launcher::FakeLauncher;
     use vaultyard_testkit::fixed::FixedClock;
     use vaultyard_testkit::sample;
 
     use super::observations::tests::Says;
     use super::*;
+    use crate::supervisor::supervise;
 
     fn fixed<T>(value: T) -> watch::Receiver<T> {
         watch::channel(value).1
@@ -252,6 +264,7 @@ mod tests {
             },
             key_beside_data: false,
             overdue: fixed(false),
+            holds: fixed(Holds::default()),
             probed: fixed(Probed::default()),
             asked,
             observed: watch::channel(None).0,
@@ -259,6 +272,24 @@ mod tests {
             clock: Arc::new(FixedClock::default()),
             began: Instant::now(),
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_hung_server_is_not_restarted_during_a_pause() {
+        let (name, launcher) =
+            (sample::cluster(1).name.server(0), Arc::new(FakeLauncher::default()));
+        let (host, supervisor) = supervise(name.clone(), launcher, Arc::new(FixedClock::default()));
+        tokio::spawn(supervisor.run());
+        let holds = watch::Sender::new(Holds { seal: None, pause: Some(Hold::default()) });
+        let hung = Arc::new(Says::always(Err(CallError::NoAnswer("deadline".to_owned()))));
+        let mut watcher = Watcher { holds: holds.subscribe(), ..watcher(hung, Looks::new().1) };
+        watcher.servers.get_mut(&name).unwrap().host = Some(Arc::new(host.clone()));
+        tokio::spawn(watcher.run());
+        sleep(Duration::from_secs(120)).await;
+        assert_eq!(host.process().pid(), Some(1));
+        holds.send_replace(Holds::default());
+        sleep(Duration::from_secs(5)).await;
+        assert_eq!(host.process().pid(), Some(2));
     }
 
     #[tokio::test]

@@ -10,6 +10,7 @@ use vaultyard_model::ClusterName;
 use vaultyard_model::observed::{Exit, ProcessSeen};
 use vaultyard_model::port::host::{Host, HostError, Signal};
 use vaultyard_model::port::launcher::SignalKind;
+use vaultyard_plan::holds::{Hold, Holds};
 use vaultyard_testkit::fake_launcher::{Asked, FakeLauncher, exit_by_signal};
 use vaultyard_testkit::fixed::FixedClock;
 
@@ -149,4 +150,21 @@ async fn a_stopped_server_stays_stopped() {
     let error = handle.restart(Signal::Kill, "a test").await.unwrap_err();
     assert_eq!(error.to_string(), "restart vault-1: its supervisor has exited");
     assert_eq!(launcher.asked().len(), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_seal_kills_the_process_and_not_even_a_restart_starts_another() {
+    let launcher = Arc::new(FakeLauncher::default());
+    let name = ClusterName::new("vault").unwrap().server(1);
+    let (handle, supervisor) = supervise(name, launcher.clone(), Arc::new(FixedClock::default()));
+    let holds = tokio::sync::watch::Sender::new(Holds::default());
+    tokio::spawn(supervisor.with_holds(holds.subscribe()).run());
+    until(&handle, runs_as(1)).await;
+    holds.send_replace(Holds { seal: Some(Hold::default()), pause: None });
+    until(&handle, |seen| *seen == ProcessSeen::NotStarted).await;
+    handle.restart(Signal::Kill, "a test").await.unwrap();
+    tokio::time::sleep(Duration::from_secs(600)).await;
+    assert_eq!(launcher.asked(), [Asked::Launched(1), Asked::Signalled(1, SignalKind::Kill)]);
+    holds.send_replace(Holds::default());
+    until(&handle, runs_as(2)).await;
 }

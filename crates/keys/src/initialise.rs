@@ -165,13 +165,28 @@ pub struct Unsealer {
     meter: Option<(u32, Meter)>,
     failures: u32,
     last: Option<Reason>,
+    paused: bool,
 }
 
 impl Unsealer {
     /// Creates an unsealer with no prior state.
     pub fn new(subject: Subject, ports: Ports) -> Self {
         let (memory, secrets) = (Memory::default(), Secrets::default());
-        Self { subject, ports, memory, secrets, meter: None, failures: 0, last: None }
+        Self {
+            subject,
+            ports,
+            memory,
+            secrets,
+            meter: None,
+            failures: 0,
+            last: None,
+            paused: false,
+        }
+    }
+
+    /// Sets whether automation is paused. The server is then unsealed as usual, but never restarted or wiped.
+    pub fn set_paused(&mut self, paused: bool) {
+        self.paused = paused;
     }
 
     /// Observes, decides and executes at most one step.
@@ -181,6 +196,7 @@ impl Unsealer {
     pub async fn reconcile(&mut self, now: Timestamp) -> UnsealOutcome {
         let own = self.observe_own(now).await;
         let decision = self.decide(own, now).await;
+        let decision = if self.paused { decision.during_pause() } else { decision };
         let round = match decision {
             Decision::Do(step) => self.perform(step, now).await,
             Decision::Hold(reason) => {

@@ -34,6 +34,9 @@ fn assess(
         Ok(sighting) => (context.folder.state(environment)?, sighting),
         Err(why) => return Ok(Health::Unreachable(why.clone())),
     };
+    if let Activity::Held(why) = &sighting.observation.activity {
+        return Ok(Health::Unreachable(why.clone()));
+    }
     // An interrupted deployment starts the cluster itself.
     let is_changing = state.interrupted.as_ref().is_some_and(|it| it.step == Step::Apply);
     let Some(running) = state.running.as_ref().filter(|_| !sighting.moves && !is_changing) else {
@@ -45,6 +48,7 @@ fn assess(
 
 fn judge(cluster: &Cluster<'_>, state: &EnvironmentState, observation: &Observation) -> Health {
     match (&observation.activity, drift(cluster, state, observation)) {
+        (Activity::Held(why), _) => Health::Unreachable(why.clone()),
         (Activity::Stopped, drift) => Health::Down(drift.unwrap_or_else(|| STOPPED.to_owned())),
         (_, Some(drift)) => Health::Degraded(drift),
         (Activity::Unknown(why), None) => Health::Down(why.clone()),
@@ -114,7 +118,8 @@ fn has_settled(state: &EnvironmentState, health: &Health) -> bool {
     state.verified_since.is_some() && state.interrupted.is_none() && health.problem().is_none()
 }
 
-/// Starts a stopped environment and undoes drift, except during a maintenance. Returns its health afterwards.
+/// Starts a stopped environment and undoes drift, except during a maintenance, a seal or a pause.
+/// Returns its health afterwards.
 pub(crate) async fn restore(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
@@ -126,6 +131,10 @@ pub(crate) async fn restore(
     else {
         return Ok(health);
     };
+    if let Activity::Held(why) = &observation.activity {
+        note_unhealthy(context, environment, why).await?;
+        return Ok(health);
+    }
     let cluster = context.cluster(environment, &context.folder.release(running)?)?;
     if let Some(problem) = health.problem() {
         let needs_repair = matches!(observation.activity, Activity::Stopped)

@@ -131,6 +131,10 @@ pub(crate) async fn apply(
     // If this fails, the next delivery records the cluster.
     if let Ok(observation) = cluster.observe().await {
         identity::record(context, environment, &observation.identity).await?;
+        // A seal or a pause is not a fault of the release. A later call resumes.
+        if matches!(observation.activity, vaultyard_admin::Activity::Held(_)) && applied.is_err() {
+            return applied.map(Ok);
+        }
     }
     if applied.is_ok() {
         // The cluster may not have existed before.

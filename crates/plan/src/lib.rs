@@ -13,6 +13,7 @@
 //! | [`quorum`] | whether quorum is lost, and which server can rebuild it |
 //! | [`repair`] | when a step may change a server's data |
 //! | [`compaction`] | the next step of a compaction |
+//! | [`holds`] | what an operator's seal or pause suspends, and how it is reported |
 //! | [`change`] | which document changes an existing cluster rejects |
 //! | [`production`] | why a cluster is not ready for production |
 //! | [`proposal`] | how a document change would affect running servers |
@@ -25,6 +26,7 @@ pub mod change;
 pub mod compaction;
 pub mod health_issue;
 pub mod history;
+pub mod holds;
 pub mod plugins;
 pub mod production;
 pub mod proposal;

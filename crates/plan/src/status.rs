@@ -300,6 +300,7 @@ fn conditions(phase: Phase, why: &str, input: &Input<'_>) -> Vec<Condition> {
     }];
     all.push(root_token_revoked(input));
     all.extend(input.reconcilers.conditions());
+    all.extend(crate::holds::seal_undone(input.reconcilers));
     if input.key_beside_data {
         all.push(Condition {
             kind: "KeyBesideData",

@@ -34,8 +34,11 @@ impl fmt::Display for Refusal {
 /// Returns the alternative that does not need the proxy.
 fn instead(guarded: Guarded) -> Option<&'static str> {
     match guarded {
-        Guarded::Init | Guarded::Unseal => Some("Vaultyard does it automatically"),
-        Guarded::Seal => Some("stop the servers with `vaultyard down`"),
+        Guarded::Init => Some("Vaultyard does it automatically"),
+        Guarded::Unseal => {
+            Some("Vaultyard does it automatically (after `vaultyard seal`, run `vaultyard unseal`)")
+        }
+        Guarded::Seal => Some("use `vaultyard seal --reason TEXT`"),
         Guarded::RaftJoin => Some("change `spec.servers.replicas`"),
         Guarded::Rekey => Some("use `vaultyard keys rekey`"),
         Guarded::GenerateRoot => Some("use `vaultyard keys generate-root`"),

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use tracing::warn;
 
 use crate::client::Api;
+use crate::error::ApiError;
 use crate::kind::EVENT;
 use crate::object::Apply;
 use crate::reference::Reference;
@@ -53,17 +54,30 @@ impl Recorder {
     ///
     /// Requires the `create` and `patch` permissions on the named events.
     pub async fn publish(&self, severity: Severity, reason: &str, message: &str, now: Timestamp) {
+        let published = self.try_publish(severity, reason, message, now).await;
+        published.unwrap_or_else(|error| warn!("{error}"));
+    }
+
+    /// Records an event.
+    ///
+    /// # Errors
+    /// Fails if the API request fails.
+    pub async fn try_publish(
+        &self,
+        severity: Severity,
+        reason: &str,
+        message: &str,
+        now: Timestamp,
+    ) -> Result<(), ApiError> {
         let turn = self.next.fetch_add(1, Ordering::Relaxed);
         let Some(name) = turn.checked_rem(self.names.len()).and_then(|at| self.names.get(at))
         else {
-            return;
+            return Ok(());
         };
         let event = Reference::within(EVENT, &self.namespace, name);
         let body = self.body(name, severity, reason, message, now);
         let apply = Apply { manager: self.manager, force: true, dry_run: false };
-        if let Err(error) = self.api.apply_patch(&event, &apply, &body).await {
-            warn!("{error}");
-        }
+        self.api.apply_patch(&event, &apply, &body).await.map(drop)
     }
 
     fn body(

@@ -1,6 +1,7 @@
 //! The processes and directories that Vaultyard's containers share with the server in its pod.
 
 pub mod files;
+pub mod gate;
 pub mod host;
 pub mod log;
 pub mod paths;

@@ -70,8 +70,11 @@ pub fn age(at: Timestamp, now: Timestamp) -> String {
 fn is_news(condition: &Condition) -> bool {
     let holds = condition.status == "True";
     match condition.kind.as_str() {
-        "Ready" => false,
-        "KeyBesideData" | "DriftCorrected" | "KnownVulnerabilities" => holds,
+        // The reason of the phase already has their message.
+        "Ready" | "Sealed" => false,
+        "KeyBesideData" | "DriftCorrected" | "KnownVulnerabilities" | "Paused" | "SealUndone" => {
+            holds
+        }
         _ => !holds,
     }
 }
@@ -132,6 +135,9 @@ pub fn why(status: &Status, only: Option<&str>) -> String {
                 server.name, end.at, end.reason
             ));
         }
+    }
+    if let Some(pause) = status.pause() {
+        text.push_str(&format!("{}: {}\n", status.name, pause.message));
     }
     if only.is_none() {
         text.push_str(&format!("{}: {}: {}\n", status.name, status.phase, status.reason));

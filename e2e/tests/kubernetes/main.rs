@@ -10,6 +10,7 @@ mod courses;
 mod delivery;
 mod drift;
 mod first_run;
+mod holds;
 mod images;
 mod imports;
 mod ingress;

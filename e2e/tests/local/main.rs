@@ -17,6 +17,7 @@ mod dns;
 mod faithful;
 mod faults;
 mod first_run;
+mod holds;
 mod import;
 mod keys;
 mod kills;

@@ -106,7 +106,8 @@ async fn roll_out(
     let held = held_requests::ask(api, names, Duration::ZERO).await;
     let status = match until_ready(&handle, request, &release, &mut rollout, progress).await {
         Err(late) if late.kind() == Kind::NotInTime => {
-            Err(wait::not_ready(request.timeout, &why_not_ready(api, names).await).hint(CONTINUES))
+            let hint = late.what_to_do().unwrap_or_default();
+            Err(wait::not_ready(request.timeout, &why_not_ready(api, names).await).hint(hint))
         }
         ready => ready,
     }?;

@@ -2,12 +2,14 @@
 
 use serde_json::Value;
 use vaultyard_api::object::VaultCluster;
-use vaultyard_controllers::{declared, instance};
+use vaultyard_controllers::{declared, holds, instance};
 use vaultyard_delivery::identity::{Identity, Place};
 use vaultyard_delivery::release::Images;
 use vaultyard_model::Cluster;
+use vaultyard_model::port::clock::Clock;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::failure::failed;
+use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::{ApiError, Reason};
 
 use super::connect::{self, ClusterHandle};
@@ -46,6 +48,10 @@ pub(super) async fn observe(kubernetes: &Kubernetes, cluster: &Cluster) -> Resul
 }
 
 async fn activity(handle: &ClusterHandle, object: &Value) -> Activity {
+    let reported = || Some(declared::status(object)?.seal()?.message.clone());
+    if let Some(why) = holds::requested(object).why_suspended(SystemClock.now()).or_else(reported) {
+        return Activity::Held(why);
+    }
     if declared::is_stopped(object) {
         return Activity::Stopped;
     }

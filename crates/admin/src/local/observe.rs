@@ -1,10 +1,12 @@
 //! Observes a cluster on this machine.
 
 use vaultyard_daemon::control::client::AskError;
-use vaultyard_daemon::{document, ownership};
+use vaultyard_daemon::{document, holds, ownership};
 use vaultyard_delivery::identity::{Identity, Place};
 use vaultyard_model::Cluster;
+use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::failed;
+use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::StateDirectory;
 
 use super::{Local, has_cluster};
@@ -29,11 +31,12 @@ pub(super) async fn observe(local: &Local, cluster: &Cluster) -> Result<Observat
         Err(AskError::NotRunning(_)) => Activity::Stopped,
         Err(error) => Activity::Unknown(error.to_string()),
     };
+    let held = holds::read(state.paths())?.why_suspended(SystemClock.now());
     Ok(Observation {
         identity: Identity { place, ids: vec![state.instance_id()] },
         document: document::from_state(&state).ok().flatten(),
         images: None,
         pipeline: None,
-        activity,
+        activity: held.map_or(activity, Activity::Held),
     })
 }

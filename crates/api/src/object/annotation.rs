@@ -26,11 +26,20 @@ pub const REPAIR_JOURNAL: &str = "vaultyard.dev/repair";
 /// The annotation with the previous document.
 pub const FORMER: &str = "vaultyard.dev/former-document";
 
+/// The annotation that seals the cluster (`vaultyard seal`). [`crate::holds`] defines its value.
+pub const SEALED: &str = "vaultyard.dev/sealed";
+/// The annotation that pauses automation (`vaultyard pause`). [`crate::holds`] defines its value.
+pub const PAUSED: &str = "vaultyard.dev/paused";
+
 /// The values of the annotations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Annotations<'a> {
     /// Whether the servers are stopped ([`STOPPED`]).
     pub stopped: bool,
+    /// The request to seal or unseal ([`SEALED`]).
+    pub sealed: Option<&'a str>,
+    /// The pause ([`PAUSED`]).
+    pub paused: Option<&'a str>,
     /// When a frozen rollout was last resumed ([`RESUMED`]).
     pub resumed: Option<&'a str>,
     /// The request to skip a snapshot ([`WITHOUT_SNAPSHOT`]).
@@ -58,6 +67,8 @@ impl<'a> Annotations<'a> {
         let get = |name: &str| annotations[name].as_str();
         Self {
             stopped: get(STOPPED) == Some("true"),
+            sealed: get(SEALED),
+            paused: get(PAUSED),
             resumed: get(RESUMED),
             without_snapshot: get(WITHOUT_SNAPSHOT),
             dns_approved: get(DNS_APPROVED),

@@ -12,7 +12,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
         &["init", "deliver", "releases", "approve", "reject", "promote", "maintenance", "history"],
     ),
     ("Troubleshooting commands", &["why", "logs"]),
-    ("Recovery commands", &["recover", "replace", "compact"]),
+    ("Recovery commands", &["recover", "replace", "compact", "seal", "unseal", "pause", "resume"]),
     (
         "Management commands",
         &["keys", "snapshot", "certificates", "dns", "images", "plugins", "binaries"],

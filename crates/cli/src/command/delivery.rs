@@ -142,14 +142,17 @@ fn directory(file: &Path) -> PathBuf {
     file.parent().map(Path::to_owned).unwrap_or_default()
 }
 
-/// Identifies the operator for the log: the user who started the CI job, else the Git user, else the OS user.
 fn operator(common: &Common, reason: &str) -> Operator {
+    Operator { name: operator_name(common), reason: reason.to_owned() }
+}
+
+/// Identifies the operator for a log: the user who started the CI job, else the Git user, else the OS user.
+pub(super) fn operator_name(common: &Common) -> String {
     let first = |names: &[&str]| names.iter().find_map(|name| system::variable(name));
     let name = first(&["GITLAB_USER_EMAIL", "GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR"])
         .or_else(|| git::user(&directory(&common.pipeline)))
         .or_else(|| first(&["VAULTYARD_AUTHOR", "SUDO_USER", "USER", "LOGNAME"]));
-    let name = name.unwrap_or_else(|| format!("user {}", rustix::process::getuid().as_raw()));
-    Operator { name, reason: reason.to_owned() }
+    name.unwrap_or_else(|| format!("user {}", rustix::process::getuid().as_raw()))
 }
 
 /// A progress reporter that adds the user's global options to suggested commands, so that they can be pasted.

@@ -45,6 +45,12 @@ struct ManagedObject {
 }
 
 impl ManagedObject {
+    fn new(cluster: &Cluster, object: Object) -> Result<Self, Failure> {
+        let reference = Reference::try_from(&object).map_err(failed)?;
+        let optional = optional::includes(cluster, &object);
+        Ok(Self { object, reference, optional, seen: None, written: None, failed: None })
+    }
+
     /// Returns whether this is the servers' StatefulSet or the proxies' Deployment, which are applied in that order.
     fn makes_pods(&self) -> bool {
         ["StatefulSet", "Deployment"].contains(&self.reference.kind().kind)
@@ -101,12 +107,7 @@ pub(super) async fn keep(
     workload: Vec<Object>,
     outcomes: Outcomes<'_>,
 ) -> Result<Infallible, Failure> {
-    let kept = |object: Object| {
-        let reference = Reference::try_from(&object).map_err(failed)?;
-        let optional = optional::includes(cluster, &object);
-        Ok(ManagedObject { object, reference, optional, seen: None, written: None, failed: None })
-    };
-    let all = workload.into_iter().map(kept);
+    let all = workload.into_iter().map(|object| ManagedObject::new(cluster, object));
     let mut all = all.collect::<Result<Vec<_>, Failure>>()?;
     // Apply the objects that pods depend on first.
     let (pods, others): (Vec<_>, Vec<_>) = all.iter_mut().partition(|kept| kept.makes_pods());
@@ -147,6 +148,26 @@ pub(super) async fn keep(
             outcomes.drift.send_replace(Some(what));
         }
     }
+}
+
+/// Applies each object until that has succeeded once, and then leaves it alone.
+pub(super) async fn once(
+    context: &Context,
+    cluster: &Cluster,
+    objects: Vec<Object>,
+    servers: &watch::Sender<Option<i64>>,
+) -> Result<Infallible, Failure> {
+    for object in objects {
+        let mut kept = ManagedObject::new(cluster, object)?;
+        settle(context, cluster, &mut kept, servers).await;
+        while let Some((why, again)) = kept.failed.take() {
+            context.blocking_error.set(Some(why));
+            until(Some(again)).await;
+            settle(context, cluster, &mut kept, servers).await;
+        }
+    }
+    context.blocking_error.set(None);
+    std::future::pending().await
 }
 
 /// Waits a limited time for a leader before the proxies are created. Until then they have nothing to forward to, and

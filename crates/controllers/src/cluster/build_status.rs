@@ -15,6 +15,7 @@ use vaultyard_plan::status;
 use super::observe::Scene;
 use super::reports::ServerReports;
 use super::status::Beside;
+use crate::sealing::SEALED;
 
 /// The inputs of the status.
 pub(super) struct Sources<'a> {
@@ -60,7 +61,11 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
             hindered.unwrap_or_else(|| controller.reconcilers().report_for(row)),
         );
     }
-    if let Some(rollout) = sources.rollout {
+    if let Some(mut rollout) = sources.rollout {
+        if let Some(why) = beside.holds.why_paused(seen.at).filter(|_| beside.deferred) {
+            let reason = format!("the new document is not applied yet: {why}");
+            rollout.waiting = Some(reconciler::Waiting { reason, stuck: false });
+        }
         reconcilers.add(&reconcilers::ROLLOUT, None, rollout);
     }
     let root_token = reports.values().find_map(|report| report.root_token.clone());
@@ -94,6 +99,13 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
         status.conditions.push(Condition { kind, holds: true, reason, message: what });
     }
     status.conditions.extend(beside.optional.borrow().as_deref().map(optional_objects));
+    // A pod without an address has no running container.
+    let addresses = scene.addresses();
+    beside.holds.show(&mut status, seen.at, |server| {
+        let confirms =
+            reported.get(server).is_some_and(|it| it.as_ref().is_err_and(|why| why == SEALED));
+        confirms || addresses.get(server).is_some_and(Option::is_none)
+    });
     status.conditions.extend(progress(&status, beside.refused));
     status
 }

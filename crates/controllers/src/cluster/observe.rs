@@ -209,6 +209,11 @@ impl<'a> Scene<'a> {
         revisions::pods(self.servers.as_ref()?, declared?, &self.pods)
     }
 
+    /// Returns the generation of the StatefulSet.
+    pub(super) fn generation(&self) -> Option<i64> {
+        self.servers.as_ref()?["metadata"]["generation"].as_i64()
+    }
+
     /// Combines a server's pod state with its unsealer's report.
     fn seen(&self, server: &ServerName, reported: &Result<Report, String>) -> ServerSeen {
         let pod = self.pods.get(server);

@@ -19,6 +19,7 @@ use vaultyard_runtime::http1;
 
 use crate::leaving::LEFT;
 use crate::probes;
+use crate::sealing::SEALED;
 
 /// The report timeout. An unsealer responds from memory, so a slower one counts as down.
 const DEADLINE: Duration = Duration::from_millis(800);
@@ -48,6 +49,9 @@ async fn one(address: IpAddr) -> Result<Report, String> {
     let (status, bytes) = http1::ask(stream, request).await.map_err(|error| silent(&error))?;
     if status == StatusCode::GONE {
         return Err(LEFT.to_owned());
+    }
+    if status == StatusCode::LOCKED {
+        return Err(SEALED.to_owned());
     }
     if status != StatusCode::OK {
         let why = String::from_utf8_lossy(&bytes).trim().to_owned();

@@ -19,6 +19,7 @@ use vaultyard_engine::rollout::Roller;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::port::reconciler::Report;
 use vaultyard_model::{Cluster, ServerName, Version};
+use vaultyard_plan::holds::{Hold, Holds};
 use vaultyard_plan::reconcilers::{ASKED_SNAPSHOTS, ROLLOUT};
 use vaultyard_runtime::faults;
 use vaultyard_runtime::system::SystemClock;
@@ -69,6 +70,7 @@ pub(super) fn begin(
     object: &ClusterObject,
     declared: &Value,
     membership: Membership,
+    beside: status::Beside<'_>,
 ) -> (Rolling, impl Future<Output = ()> + use<>) {
     let (observed, looks) = watch::channel(None);
     let (pods, of_pods) = watch::channel(None);
@@ -97,7 +99,10 @@ pub(super) fn begin(
         asked: Mutex::new(view.status().snapshot_asked.into_option()),
     };
     let port = Pointed { pods: port, faults: faults::hook() };
-    let roller = Roller::new(Arc::new(port), looks);
+    // The rollout must not resume before the objects are applied again, which restarts it.
+    let pause = beside.holds.pause.clone().filter(|_| beside.paused);
+    let holds = Holds { pause: pause.map(|it| Hold { until: None, ..it }), ..beside.holds.clone() };
+    let roller = Roller::new(Arc::new(port), looks).with_holds(watch::channel(holds).1);
     let roller = match status::frozen(declared) {
         Some(why) => roller.frozen(why),
         None if membership.resumes => roller.resuming(),

@@ -17,6 +17,7 @@ use vaultyard_model::port::reconciler::Report;
 use vaultyard_model::port::reconciler::Waiting;
 use vaultyard_model::status::Phase;
 use vaultyard_plan::history::History;
+use vaultyard_plan::holds::Holds;
 use vaultyard_plan::reconcilers::KEY_CHECK;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::system::SystemClock;
@@ -77,6 +78,12 @@ pub(super) async fn refused(
 pub(super) struct Beside<'a> {
     /// Whether the user has stopped the cluster.
     pub(super) stopped: bool,
+    /// The seal and the pause.
+    pub(super) holds: &'a Holds,
+    /// Whether the objects are left as they are.
+    pub(super) paused: bool,
+    /// Whether a new document waits for the end of the pause.
+    pub(super) deferred: bool,
     /// Why the document was rejected.
     pub(super) refused: Option<&'a str>,
     /// The last drift correction.
@@ -98,7 +105,7 @@ pub(super) async fn keep(
     membership: Membership,
     beside: Beside<'_>,
 ) -> Result<Infallible, Failure> {
-    let (rolling, work) = rolling::begin(context, cluster, object, declared, membership);
+    let (rolling, work) = rolling::begin(context, cluster, object, declared, membership, beside);
     let resized = cluster.with_replicas(membership.servers);
     tokio::select! {
         () = work => Err(failed(ControllerError::Fault("the rollout"))),
@@ -135,8 +142,10 @@ async fn look(
         let keys = build_status::leader_report(&reported, &seen, &KEY_CHECK)
             .waiting
             .map(|lost| lost.reason);
+        // During a pause, the StatefulSet need not match the document.
+        let template = if beside.paused { scene.generation() } else { *beside.servers.borrow() };
         // A stopped cluster is not rolled out.
-        let pods = (!beside.stopped).then(|| scene.live_pods(*beside.servers.borrow())).flatten();
+        let pods = (!beside.stopped).then(|| scene.live_pods(template)).flatten();
         rolling.look(&reported, &seen, pods, keys);
         let rollout = rolling.report();
         let frozen = rollout.as_ref().filter(|report| report.begun).map(|report| {

@@ -5,6 +5,7 @@ use vaultyard_api as api;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::status::Status;
 use vaultyard_model::{Cluster, Version};
+use vaultyard_plan::holds::Holds;
 
 /// Watch channels, each with one writer and any number of subscribers.
 pub struct Channels {
@@ -20,6 +21,8 @@ pub struct Channels {
     pub end: watch::Sender<Option<End>>,
     /// Whether the wait for the first `Ready` has timed out.
     pub overdue: watch::Sender<bool>,
+    /// The seal and the pause.
+    pub(crate) holds: watch::Sender<Holds>,
     /// The declared cluster.
     pub(crate) cluster: watch::Sender<Cluster>,
     /// The number of times a document was applied.
@@ -49,7 +52,7 @@ pub(crate) struct DesiredServers {
 }
 
 impl Channels {
-    pub(super) fn new(cluster: Cluster, desired_servers: u8) -> Self {
+    pub(super) fn new(cluster: Cluster, desired_servers: u8, holds: Holds) -> Self {
         Self {
             observed: watch::Sender::new(None),
             status: watch::Sender::new(None),
@@ -57,6 +60,7 @@ impl Channels {
             published: watch::Sender::new(Vec::new()),
             end: watch::Sender::new(None),
             overdue: watch::Sender::new(false),
+            holds: watch::Sender::new(holds),
             cluster: watch::Sender::new(cluster),
             generation: watch::Sender::new(1),
             without_snapshot: watch::Sender::new(None),

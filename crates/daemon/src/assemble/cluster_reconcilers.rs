@@ -101,6 +101,7 @@ impl ClusterReconcilers {
             faults: faults::hook(),
         };
         let roller = Roller::new(Arc::new(rollout), channels.observed.subscribe());
+        let roller = roller.with_holds(channels.holds.subscribe());
         let wake = channels.generation.subscribe();
         self.running.start(&reconcilers::ROLLOUT, None, roller, wake);
     }
@@ -192,6 +193,7 @@ fn ports(
         server: None,
         generation: channels.generation.subscribe(),
         observed: channels.observed.subscribe(),
+        holds: channels.holds.subscribe(),
         store: key_storage.store.clone(),
         encryption: key_storage.encryption.clone(),
         stores: watch::channel(key_storage.stores.clone()).1,

@@ -32,7 +32,7 @@ pub enum Health {
     Degraded(String),
     /// It is stopped or has no leader.
     Down(String),
-    /// It cannot be observed from here.
+    /// It cannot be observed from here, or an operator has sealed or paused it.
     Unreachable(String),
 }
 

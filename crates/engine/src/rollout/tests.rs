@@ -2,6 +2,7 @@
 
 use vaultyard_model::observed::Probe;
 use vaultyard_model::port::rollout::Stale;
+use vaultyard_plan::holds::Hold;
 use vaultyard_testkit::fake_rollout::{Asked, FakeRollout};
 use vaultyard_testkit::sample;
 
@@ -249,6 +250,23 @@ async fn a_server_that_does_not_recover_freezes_the_rollout_permanently() {
     assert_eq!(scene.reconcile(Duration::from_secs(1)).await.waiting, Some(frozen));
     assert_eq!(scene.port.asked(), [Asked::Replace(name(2), false)]);
     scene.port.ask_again();
+    scene.rounds().await;
+    assert_eq!(scene.port.asked().len(), 3);
+}
+
+#[tokio::test]
+async fn a_paused_rollout_changes_no_server_and_does_not_freeze() {
+    let (mut scene, holds) =
+        (Scene::new(Stale::Configuration), watch::Sender::new(Holds::default()));
+    scene.roller = scene.roller.with_holds(holds.subscribe());
+    assert_eq!(scene.reconcile(Duration::from_secs(1)).await.did, Some("replace"));
+    holds.send_replace(Holds { seal: None, pause: Some(Hold::default()) });
+    for _ in 0..4 {
+        let waiting = scene.reconcile(TIMEOUT).await.waiting.unwrap();
+        assert!(!waiting.stuck && waiting.reason.contains("`vaultyard resume`"), "{waiting:?}");
+    }
+    assert_eq!(scene.port.asked().len(), 1);
+    holds.send_replace(Holds::default());
     scene.rounds().await;
     assert_eq!(scene.port.asked().len(), 3);
 }

@@ -149,7 +149,7 @@ pub(crate) mod tests {
 
     impl Says {
         /// Always returns this answer.
-        fn always(answer: Result<State, CallError>) -> Self {
+        pub(in crate::watcher) fn always(answer: Result<State, CallError>) -> Self {
             Self { may: Semaphore::new(Semaphore::MAX_PERMITS), ..Self::held(answer) }
         }
 

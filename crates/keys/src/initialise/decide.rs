@@ -28,6 +28,18 @@ pub enum Decision {
     Rest,
 }
 
+impl Decision {
+    /// Withholds the steps that restart the server or lead to the removal of its data.
+    pub(super) fn during_pause(self) -> Self {
+        match self {
+            Self::Do(Step::Restart(_) | Step::RemovePeer(_) | Step::Wipe(_)) => {
+                hold(Waiting::Paused)
+            }
+            other => other,
+        }
+    }
+}
+
 /// A fact that has not been observed yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Look {

@@ -46,7 +46,9 @@ impl Unsealer {
                 | Waiting::TakenOut
                 | Waiting::Removed,
             ) => LATE,
-            Reason::Waiting(Waiting::Room { .. } | Waiting::LostAnswers { .. })
+            Reason::Waiting(
+                Waiting::Room { .. } | Waiting::LostAnswers { .. } | Waiting::Paused,
+            )
             | Reason::Stuck(_) => STUCK,
         }
     }

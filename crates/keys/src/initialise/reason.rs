@@ -92,6 +92,11 @@ pub enum Waiting {
     /// The shares were submitted.
     #[error("all shares were submitted; the server is unsealing")]
     Unsealing,
+    /// The next step is withheld during a pause.
+    #[error(
+        "it has to be restarted or to rejoin without its data, but automation is paused; `vaultyard resume` resumes it"
+    )]
+    Paused,
     /// A transient failure.
     #[error("{0}")]
     Trouble(String),

@@ -126,3 +126,18 @@ async fn a_release_whose_name_is_not_published_is_applied_and_then_rolled_back()
     assert!(failed.contains("clients cannot use") && failed.contains("rolled back"), "{failed}");
     assert_eq!(fixture.calls().last().unwrap(), "production: up 2.7.1");
 }
+
+#[tokio::test]
+async fn a_sealed_environment_is_reported_and_gets_its_release_only_once_it_is_unsealed() {
+    let fixture = Fixture::new(TWO);
+    fixture.release("2.7.1").await;
+    let world = || fixture.clusters.0.borrow_mut();
+    world().sealed.insert("production".to_owned());
+    fixture.calls();
+    let failed = fixture.release("2.7.2").await.failed;
+    assert_eq!(failed, ["production is not healthy: it was sealed"]);
+    assert!(!fixture.calls().iter().any(|call| call.starts_with("production")));
+    world().sealed.clear();
+    assert!(fixture.deliver().await.failed.is_empty());
+    assert!(fixture.calls().contains(&"production: up 2.7.2".to_owned()));
+}

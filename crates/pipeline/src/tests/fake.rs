@@ -38,6 +38,8 @@ pub(super) struct World {
     pub(super) copy_hangs: bool,
     /// The clusters that are not running.
     pub(super) stopped: BTreeSet<String>,
+    /// The sealed clusters.
+    pub(super) sealed: BTreeSet<String>,
     /// Every document that took effect, by cluster.
     pub(super) applied: Vec<(String, Document)>,
     /// The next document takes effect in this cluster, and then the caller is interrupted.
@@ -140,6 +142,7 @@ impl ClusterAdmin for FakeAdmin {
             "servers": [], "controllers": [], "conditions": [],
         });
         let activity = match world.stopped.contains(name) {
+            _ if world.sealed.contains(name) => Activity::Held("it was sealed".to_owned()),
             true => Activity::Stopped,
             false => {
                 Activity::Running { status: serde_json::from_value(status).unwrap(), since: None }

@@ -43,6 +43,11 @@ impl Reports {
         all.filter_map(waits).collect()
     }
 
+    /// Returns the details that the instances of a reconciler have found.
+    pub(crate) fn found(&self, row: &Row) -> impl Iterator<Item = &str> {
+        self.0.get(row.name).into_iter().flatten().filter_map(|(_, report)| report.found.as_deref())
+    }
+
     /// Returns the reconciler lines of `status`.
     pub fn controllers(&self) -> Vec<ControllerStatus> {
         let report_scope = ALL.iter().filter(|row| row.report_scope != ReportScope::Within);

@@ -37,6 +37,9 @@ pub const PROTECTION_FILE: &str = "protection.json";
 /// The entry in the document's ConfigMap with the snapshot of a rollback in progress.
 pub const ROLLBACK_FILE: &str = "rollback";
 
+/// The entry in the document's ConfigMap with the seal, while the cluster is sealed.
+pub const SEAL_FILE: &str = "seal.json";
+
 /// Adds an entry to the document's ConfigMap in a cluster's workload.
 pub fn add(workload: &mut [Object], names: &Names, entry: &str, text: &str) {
     let is_it = |it: &&mut Object| it.kind == "ConfigMap" && it.name == names.document();

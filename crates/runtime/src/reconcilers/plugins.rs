@@ -15,6 +15,7 @@ use vaultyard_model::ServerName;
 use vaultyard_model::access::Identity;
 use vaultyard_model::cluster::Plugin;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
+use vaultyard_plan::holds::Holds;
 use vaultyard_plan::plugins::Step;
 use vaultyard_vault::{Authorised, Client};
 
@@ -53,6 +54,9 @@ pub trait Site: Send + Sync {
 /// The reconciler for plugins.
 pub(super) struct PluginReconciler {
     site: Arc<dyn Site>,
+    holds: watch::Receiver<Holds>,
+    /// Why the catalog and the mounts are left unchanged.
+    paused: Option<String>,
     /// The inputs of the last check, and when the next is due.
     looked: Option<(Situation, Instant)>,
     waiting: Option<Waiting>,
@@ -64,8 +68,16 @@ pub(super) struct PluginReconciler {
 
 pub(super) fn build(ports: &Ports) -> (PluginReconciler, watch::Receiver<u64>) {
     let (site, given_up) = (ports.plugins.clone(), BTreeMap::new());
-    let reconciler =
-        PluginReconciler { site, looked: None, waiting: None, found: None, failures: 0, given_up };
+    let reconciler = PluginReconciler {
+        site,
+        holds: ports.holds.clone(),
+        paused: None,
+        looked: None,
+        waiting: None,
+        found: None,
+        failures: 0,
+        given_up,
+    };
     (reconciler, ports.generation.clone())
 }
 
@@ -120,6 +132,9 @@ impl PluginReconciler {
                     .next()
                     .map(|reason| Waiting { reason, stuck: true }));
             }
+            if let Some(why) = &self.paused {
+                return Ok(waits(why));
+            }
             if !now.rolled_out {
                 return Ok(waits(
                     "waiting until every server has the plugins before registering them",
@@ -143,12 +158,15 @@ fn waits(reason: &str) -> Option<Waiting> {
 
 #[async_trait]
 impl Reconciler for PluginReconciler {
-    async fn reconcile(&mut self, _: Timestamp) -> ReconcileOutcome {
+    async fn reconcile(&mut self, time: Timestamp) -> ReconcileOutcome {
         // Adding the first plugin changes the document, which wakes this reconciler, or replaces the pod.
         let Some(now) = self.site.situation() else {
             return ReconcileOutcome { did: None, waiting: None, next: POLL_INTERVAL };
         };
-        if self.looked.as_ref().is_none_or(|(then, due)| *then != now || *due <= Instant::now()) {
+        let paused = self.holds.borrow().why_paused(time);
+        let is_due = |(then, due): &(Situation, Instant)| *then != now || *due <= Instant::now();
+        if paused != self.paused || self.looked.as_ref().is_none_or(is_due) {
+            self.paused = paused;
             let pause = self.look(&now).await;
             self.looked = Some((now, Instant::now() + pause));
         }

@@ -13,6 +13,7 @@ use vaultyard_model::port::host::Host;
 use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::port::volume::Volume;
 use vaultyard_model::{Cluster, ServerName};
+use vaultyard_plan::holds::Holds;
 use vaultyard_plan::reconcilers::Row;
 use vaultyard_vault::{Client, Session};
 
@@ -30,6 +31,8 @@ pub struct Ports {
     pub generation: watch::Receiver<u64>,
     /// The latest observation, which identifies the leader.
     pub observed: watch::Receiver<Option<Observed>>,
+    /// The seal and the pause.
+    pub holds: watch::Receiver<Holds>,
     /// The key store.
     pub store: Arc<dyn KeyStore>,
     /// The key encryption.

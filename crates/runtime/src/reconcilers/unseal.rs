@@ -1,5 +1,7 @@
 //! Runs the unsealer of one server, and explains its errors when another cluster owns a store.
 
+mod external_seal;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +14,9 @@ use vaultyard_keys::initialise::{self, Subject, Unsealer};
 use vaultyard_model::observed::ProcessSeen;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::port::server::Server;
+use vaultyard_plan::holds::Holds;
 
+use self::external_seal::ExternalSeal;
 use super::{Ports, ServerPorts};
 use crate::faults;
 use crate::ownership::{Role, Stores};
@@ -28,13 +32,16 @@ pub(super) struct UnsealReconciler {
     /// Whether ownership must be checked before unsealing. With bucket storage, unlike Raft, matching keys would make
     /// this server a member of the other cluster.
     unchecked: bool,
+    holds: watch::Receiver<Holds>,
+    process: watch::Receiver<ProcessSeen>,
+    external_seal: ExternalSeal,
 }
 
 pub(super) fn build(
     ports: &Ports,
     server: &ServerPorts<'_>,
 ) -> (UnsealReconciler, watch::Receiver<ProcessSeen>) {
-    let Ports { cluster, store, encryption, stores, .. } = ports;
+    let Ports { cluster, store, encryption, stores, holds, .. } = ports;
     let (shares, threshold) = (cluster.keys.shares, cluster.keys.threshold);
     let subject = Subject {
         cluster: cluster.name.clone(),
@@ -59,7 +66,12 @@ pub(super) fn build(
     };
     let unchecked = cluster.servers.bucket.is_some() && server.log.unsealings().is_empty();
     let (unsealer, stores) = (Unsealer::new(subject, ports), stores.borrow().clone());
-    (UnsealReconciler { unsealer, stores, unchecked }, server.process.clone())
+    let (holds, process) = (holds.clone(), server.process.clone());
+    let external_seal = ExternalSeal::new(server.name.clone());
+    (
+        UnsealReconciler { unsealer, stores, unchecked, holds, process, external_seal },
+        server.process.clone(),
+    )
 }
 
 impl UnsealReconciler {
@@ -95,11 +107,20 @@ impl Reconciler for UnsealReconciler {
             }
             self.unchecked = false;
         }
-        let initialise::UnsealOutcome { did, held, next } = self.unsealer.reconcile(now).await;
+        self.unsealer.set_paused(self.holds.borrow().pause_at(now).is_some());
+        let before = self.process.borrow().pid();
+        let outcome = self.unsealer.reconcile(now).await;
+        let pid = self.process.borrow().pid().filter(|pid| Some(*pid) == before);
+        self.external_seal.note(pid, &outcome, now);
+        let initialise::UnsealOutcome { did, held, next } = outcome;
         let waiting = match held {
             Some(reason) => Some(self.explain(reason).await),
             None => None,
         };
         ReconcileOutcome { did: did.map(|step| step.name()), waiting, next }
+    }
+
+    fn found(&self) -> Option<String> {
+        self.external_seal.describe()
     }
 }

@@ -72,6 +72,28 @@ pub enum Delivered {
 /// Fails if the volume has another owner or incomplete data, a certificate is missing, or on an I/O error. The server's
 /// configuration is then not written.
 pub fn prepare(paths: &Paths, server: &ServerName, configuration: &str) -> Result<(), FilesError> {
+    write_files(paths, server, configuration, &paths.configuration())
+}
+
+/// Like [`prepare`], but with the [gate](super::gate) closed, so that the server cannot start.
+///
+/// # Errors
+/// As [`prepare`].
+pub fn prepare_sealed(
+    paths: &Paths,
+    server: &ServerName,
+    configuration: &str,
+) -> Result<(), FilesError> {
+    write_files(paths, server, configuration, &paths.withheld_configuration())?;
+    super::gate::install_pipe(paths).map_err(at(&paths.configuration()))
+}
+
+fn write_files(
+    paths: &Paths,
+    server: &ServerName,
+    configuration: &str,
+    file: &Path,
+) -> Result<(), FilesError> {
     claim_volume(paths, server)?;
     look_at_data(&paths.data())?;
     // OpenBao 2.6 and earlier exits if the directory is missing.
@@ -80,8 +102,7 @@ pub fn prepare(paths: &Paths, server: &ServerName, configuration: &str) -> Resul
     // Mounted into the server's container, which is created later.
     durable::make_private_folder(&paths.reviewer()).map_err(at(&paths.reviewer()))?;
     deliver_certificates(paths, server)?;
-    let file = paths.configuration();
-    durable::replace(&file, configuration.as_bytes(), durable::PRIVATE).map_err(at(&file))?;
+    durable::replace(file, configuration.as_bytes(), durable::PRIVATE).map_err(at(file))?;
     // A server that starts with this configuration needs no reload.
     record_reload(paths)
 }

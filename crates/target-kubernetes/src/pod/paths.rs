@@ -104,6 +104,11 @@ impl Paths {
         self.run().join("server.json")
     }
 
+    /// The server's configuration while the cluster is sealed.
+    pub(crate) fn withheld_configuration(&self) -> PathBuf {
+        self.run().join("server.withheld.json")
+    }
+
     /// The configuration that the server last loaded, present while a reload is pending.
     pub(crate) fn loaded_configuration(&self) -> PathBuf {
         self.run().join("server.told.json")

@@ -23,6 +23,7 @@ pub const REPAIR_JOURNAL: &str = "repair.json";
 /// binaries/VERSION/    fetched binaries
 /// declared-plugins     a link to binaries/plugins, created with the first plugin
 /// protected            present if a pipeline protects the cluster
+/// sealed, paused       present after `seal` and `pause`
 /// pki/                 the private CA
 /// keys/                the encrypted unseal shares
 /// key-encryption/      their key-encryption key, in its own directory
@@ -112,6 +113,16 @@ impl Paths {
     /// The link to the plugin directory, which other clusters may share.
     pub fn plugins(&self) -> PathBuf {
         self.at("declared-plugins")
+    }
+
+    /// The record of a seal.
+    pub fn sealed(&self) -> PathBuf {
+        self.at("sealed")
+    }
+
+    /// The record of a pause.
+    pub fn paused(&self) -> PathBuf {
+        self.at("paused")
     }
 
     /// The private certificate authority.

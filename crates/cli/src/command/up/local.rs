@@ -153,6 +153,11 @@ async fn live(
             assembly.channels.overdue.send_replace(true);
             stay(&mut assembly, arguments, progress, stops).await
         }
+        Ok(Outcome::Sealed(why)) => {
+            progress.end();
+            progress.warn(format!("No server is started: {why}"));
+            stay(&mut assembly, arguments, progress, stops).await
+        }
         Ok(Outcome::Stop) => Err(Failure::text(Kind::Interrupted, "stopped before it was ready")
             .hint("nothing is lost; run `vaultyard up` to resume")),
         Err(failure) if failure.kind() == Kind::NotInTime => {

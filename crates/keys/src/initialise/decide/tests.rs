@@ -584,3 +584,18 @@ fn failed_initialisations_back_off_exponentially_up_to_five_minutes() {
          time it answered 400: no. Retrying at 2026-09-21T14:13:22Z"
     );
 }
+
+#[test]
+fn a_pause_withholds_restarts_and_data_removal_but_not_unsealing() {
+    let mut seen = half_joined(Own::Removed, 0, 0);
+    seen.memory.outside_since = Some(now() - SignedDuration::from_secs(30));
+    for decision in [
+        decide(&seen),
+        Decision::Do(Step::Wipe(Wipe::TakenOut)),
+        Decision::Do(Step::Restart(Wipe::HalfJoined)),
+    ] {
+        assert_eq!(decision.during_pause(), hold(Waiting::Paused));
+    }
+    let sealed = half_joined(Own::Sealed { threshold: 3 }, 0, 0);
+    assert_eq!(decide(&sealed).during_pause(), Decision::Do(Step::Unseal));
+}

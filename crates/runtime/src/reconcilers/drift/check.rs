@@ -23,6 +23,9 @@ pub(super) trait Inspector: Send + Sync {
     /// Returns the items that differ from what was last applied.
     async fn find(&self) -> Result<Vec<Address>, Failure>;
 
+    /// Returns whether automation is paused, so that drift is only reported.
+    fn is_paused(&self) -> bool;
+
     /// Reverts the drifted items to their last applied values.
     async fn revert(&self) -> Result<(), Failure>;
 }
@@ -80,7 +83,9 @@ pub(super) async fn advance(
                 .filter(|it| matches!(it, Verdict::Reverted(..)))
                 .unwrap_or(Verdict::InSync)
         }
-        Ok(drifted) if marker.mode == DriftMode::Report => Verdict::Drifted(drifted),
+        Ok(drifted) if marker.mode == DriftMode::Report || inspector.is_paused() => {
+            Verdict::Drifted(drifted)
+        }
         Ok(drifted) => {
             let verdict = revert(inspector, drifted, now).await;
             // A revert updates the marker too, which must not cause the next one.

@@ -144,6 +144,10 @@ impl Inspector for Leader {
         held.insert(self.new_reader().await?).find(client).await.map_err(failed)
     }
 
+    fn is_paused(&self) -> bool {
+        self.ports.holds.borrow().pause_at(SystemClock.now()).is_some()
+    }
+
     async fn revert(&self) -> Result<(), Failure> {
         let secrets = self.ports.secret_reader.secrets().await;
         let revert = |admin| async move {

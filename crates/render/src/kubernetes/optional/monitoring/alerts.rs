@@ -51,6 +51,7 @@ pub(super) fn operations_alerts(cluster: &Cluster, names: &Names) -> Json {
     let mut all = controller_alerts(cluster, names);
     all.extend([drift(names), frozen(names), settings(names)]);
     all.push(quorum_lost(names));
+    all.extend(holds(names));
     all.extend(cluster.snapshots.restore_test.map(|_| not_restored(names)));
     all.extend(cluster.images.watch.iter().flat_map(|_| images(names)));
     group(names, names.operations(), &all)
@@ -216,6 +217,32 @@ fn frozen(names: &Names) -> Alert {
             will be changed. Run `vaultyard why` for details, then `vaultyard apply` to resume, or \
             `vaultyard rollback` to roll back if that is safe.",
     }
+}
+
+fn holds(names: &Names) -> [Alert; 2] {
+    let labels = controller_selector(names, &names.cluster_controller());
+    let whole = format!("{}/{}", names.namespace(), names.cluster());
+    let has = |kind: &str| format!("max(vaultyard_condition{{type=\"{kind}\",{labels}}}) == 1");
+    [
+        Alert {
+            name: "VaultyardClusterSealed",
+            expression: has("Sealed"),
+            lasting: "0s",
+            severity: "critical",
+            summary: format!("{whole} was sealed by an operator"),
+            description: "No requests are served. `vaultyard status` shows who sealed it and why, and \
+                `vaultyard unseal` unseals it.",
+        },
+        Alert {
+            name: "VaultyardPaused",
+            expression: has("Paused"),
+            lasting: "0s",
+            severity: "warning",
+            summary: format!("The automation of {whole} is paused"),
+            description: "Rollouts, drift correction and restarts of hung servers are suspended. `vaultyard status` \
+                shows who paused them and until when, and `vaultyard resume` resumes them.",
+        },
+    ]
 }
 
 fn settings(names: &Names) -> Alert {

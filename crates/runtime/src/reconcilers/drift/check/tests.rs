@@ -10,6 +10,7 @@ struct State {
     drifted: usize,
     is_unreachable: bool,
     lacks_secret: bool,
+    is_paused: bool,
     /// Whether an apply starts during the next check.
     is_overtaken: bool,
     requests: Vec<&'static str>,
@@ -29,6 +30,10 @@ impl Inspector for Mutex<State> {
             state.marker.as_mut().unwrap().revision.push('+');
         }
         Ok((0..state.drifted).map(|number| Address::new("", format!("p/{number}"))).collect())
+    }
+
+    fn is_paused(&self) -> bool {
+        self.lock().unwrap().is_paused
     }
 
     async fn revert(&self) -> Result<(), Failure> {
@@ -129,5 +134,15 @@ async fn a_failed_revert_names_what_is_left_and_is_repeated_only_after_a_minute(
     let problem = scene.problem().unwrap();
     assert!(problem.ends_with(": p/0; cannot revert them: a secret is missing"), "{problem}");
     assert_eq!(scene.round(10).await, "");
+    assert_eq!(scene.round(60).await, "find revert find");
+}
+
+#[tokio::test]
+async fn drift_is_only_reported_during_a_pause() {
+    let mut scene = Scene::new(DriftMode::Enforce, 1);
+    scene.state().is_paused = true;
+    assert_eq!(scene.round(0).await, "find");
+    assert!(scene.problem().unwrap().contains("p/0"));
+    scene.state().is_paused = false;
     assert_eq!(scene.round(60).await, "find revert find");
 }

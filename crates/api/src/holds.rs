@@ -1,0 +1,69 @@
+//! The stored form of a seal or a pause: a file in the state directory, or an annotation of the `VaultCluster`.
+
+use jiff::Timestamp;
+use serde::Deserialize;
+use serde_json::json;
+use vaultyard_plan::holds::{ALL_SEALED, Hold, PAUSED, SEALED};
+
+use crate::{Condition, Status};
+
+/// The text that lifts a hold.
+pub const LIFTED: &str = "false";
+
+#[derive(Deserialize)]
+struct StoredHold {
+    by: Option<String>,
+    at: Option<Timestamp>,
+    reason: Option<String>,
+    until: Option<Timestamp>,
+}
+
+/// Returns the stored form of a hold.
+pub fn encode(Hold { by, at, reason, until }: &Hold) -> String {
+    json!({"by": by, "at": at, "reason": reason, "until": until}).to_string()
+}
+
+/// Parses a stored hold. Any other text except [`LIFTED`] is the reason of a hold, so damage never lifts one.
+pub fn decode(text: &str) -> Option<Hold> {
+    match (serde_json::from_str(text), text.trim()) {
+        (Ok(StoredHold { by, at, reason, until }), _) => Some(Hold { by, at, reason, until }),
+        (Err(_), LIFTED) => None,
+        (Err(_), text) => {
+            Some(Hold { reason: (!text.is_empty()).then(|| text.to_owned()), ..Hold::default() })
+        }
+    }
+}
+
+impl Status {
+    /// Returns the `Sealed` condition if the cluster is sealed.
+    pub fn seal(&self) -> Option<&Condition> {
+        self.conditions.iter().find(|condition| condition.kind == SEALED)
+    }
+
+    /// Returns whether every server is known to be sealed.
+    pub fn is_fully_sealed(&self) -> bool {
+        self.seal().is_some_and(|condition| condition.reason == ALL_SEALED)
+    }
+
+    /// Returns the `Paused` condition during a pause.
+    pub fn pause(&self) -> Option<&Condition> {
+        self.conditions.iter().find(|condition| condition.kind == PAUSED)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_word_false_lifts_a_hold() {
+        let (by, until) = (Some("ana".to_owned()), Some(Timestamp::UNIX_EPOCH));
+        let hold = Hold { by, until, ..Hold::default() };
+        assert_eq!(decode(&encode(&hold)), Some(hold));
+        assert_eq!(decode("false\n"), None);
+        assert_eq!(decode(""), Some(Hold::default()));
+        for text in ["true", "incident 7", r#"{"at":"#] {
+            assert_eq!(decode(text).unwrap().reason.as_deref(), Some(text));
+        }
+    }
+}

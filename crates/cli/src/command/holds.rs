@@ -1,0 +1,77 @@
+//! `vaultyard seal`, `unseal`, `pause` and `resume`
+
+use std::process::ExitCode;
+
+use vaultyard_admin::HoldAdmin;
+use vaultyard_runtime::failure::Failure;
+
+use super::delivery::operator_name;
+use super::{interruptible, with_progress};
+use crate::arguments::Common;
+use crate::arguments::holds::{Pause, Resume, Seal, Unseal};
+use crate::output::{self, ask};
+
+fn admin(common: &Common) -> HoldAdmin {
+    HoldAdmin::new(common.location(), operator_name(common))
+}
+
+pub(super) async fn seal(
+    common: &Common,
+    Seal { reason, yes }: &Seal,
+) -> Result<ExitCode, Failure> {
+    let admin = admin(common);
+    let name = admin.cluster_name().await?;
+    let warning = format!(
+        "This seals every server of the cluster {name:?}. Requests in flight and all later ones fail until \
+         `vaultyard unseal`. No acknowledged write is lost."
+    );
+    ask::confirm(&warning, &name, yes.as_deref(), 1)?;
+    with_progress(common, async |progress| interruptible(admin.seal(reason, progress)).await)
+        .await?;
+    output::note(common, format!("every server of {name} is sealed, until `vaultyard unseal`"))
+}
+
+pub(super) async fn unseal(common: &Common, Unseal { yes }: &Unseal) -> Result<ExitCode, Failure> {
+    let admin = admin(common);
+    let (name, seal) = (admin.cluster_name().await?, admin.plan_unseal().await?);
+    let seal = seal.map(|seal| format!(", which was sealed{seal}")).unwrap_or_default();
+    let warning = format!(
+        "This unseals the cluster {name:?}{seal}. All tokens that have not expired work again."
+    );
+    ask::confirm(&warning, &name, yes.as_deref(), 1)?;
+    let runs = with_progress(common, async |progress| interruptible(admin.unseal(progress)).await);
+    let state = if runs.await? { "has a leader" } else { "stopped; `vaultyard up` starts it" };
+    output::note(common, format!("{name} is unsealed and {state}"))
+}
+
+pub(super) async fn pause(common: &Common, arguments: &Pause) -> Result<ExitCode, Failure> {
+    let admin = admin(common);
+    let name = admin.cluster_name().await?;
+    if !arguments.yes {
+        ask::approve(&format!(
+            "This suspends rollouts, drift correction, restarts of hung servers and automatic data removal in the \
+             cluster {name:?}. A hung leader then causes an outage."
+        ))?;
+    }
+    let pause = with_progress(common, async |progress| {
+        interruptible(admin.pause(arguments.duration, arguments.reason.as_deref(), progress)).await
+    });
+    let until = pause.await?.until.map(|until| format!("{until:.0} or ")).unwrap_or_default();
+    output::note(
+        common,
+        format!("the automation of {name} is paused until {until}`vaultyard resume`"),
+    )
+}
+
+pub(super) async fn resume(common: &Common, Resume { yes }: &Resume) -> Result<ExitCode, Failure> {
+    let admin = admin(common);
+    let name = admin.cluster_name().await?;
+    if !yes {
+        ask::approve(&format!(
+            "This reverts manual changes to the objects and enforced settings of the cluster {name:?}, and resumes \
+             rollouts and self-healing."
+        ))?;
+    }
+    with_progress(common, async |progress| interruptible(admin.resume(progress)).await).await?;
+    output::note(common, format!("the automation of {name} is running"))
+}
