@@ -14,6 +14,7 @@
 mod addresses;
 mod approvers;
 mod authority;
+pub mod bundle;
 mod by_hand;
 mod cluster;
 mod contents;

@@ -1,5 +1,7 @@
 //! The output of `vaultyard status --output json`, as documented in the README.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 
 /// The status of a cluster.
@@ -76,6 +78,9 @@ pub struct Server {
     pub certificate: Option<Certificate>,
     /// The last exit of its process.
     pub last_end: Option<LastEnd>,
+    /// `sizeBytes`, `reclaimableBytes`, `leases` and `tokens`, as far as they are known.
+    #[serde(default)]
+    pub storage: BTreeMap<String, u64>,
     /// The reasons why it is unhealthy.
     pub why: Vec<String>,
 }
@@ -100,6 +105,20 @@ pub struct Certificate {
 }
 
 impl Status {
+    /// Returns whether every server reports its storage, and the leader some leases and tokens.
+    #[must_use]
+    pub fn is_measured(&self) -> bool {
+        self.leader().is_some()
+            && self.servers.iter().all(|server| {
+                let has = |field: &str| server.storage.get(field).is_some_and(|value| *value > 0);
+                let leads = server.role == "leader";
+                has("sizeBytes")
+                    && has("reclaimableBytes")
+                    && has("leases") == leads
+                    && has("tokens") == leads
+            })
+    }
+
     /// Returns whether every server is an unsealed voter and one is the leader.
     #[must_use]
     pub fn is_ready(&self) -> bool {

@@ -21,6 +21,7 @@ mod rollout_progress;
 mod saved_plan;
 mod servers;
 mod settings;
+pub mod support;
 mod table;
 mod timeline;
 mod wait;

@@ -85,6 +85,7 @@ pub(crate) mod tests {
             certificate: None,
             image: None,
             last_end: None,
+            storage: None,
             why: Vec::new(),
         };
         Status {

@@ -14,6 +14,7 @@ mod plugins;
 pub mod report;
 mod snapshots;
 mod status;
+mod storage;
 pub mod trust;
 
 pub use control::{
@@ -27,3 +28,4 @@ pub use phase::{Phase, Role};
 pub use plugins::ListedPlugin;
 pub use snapshots::{Listed, Restored, VerifiedSnapshot};
 pub use status::{Certificate, Condition, Controller, LastEnd, Server, Status};
+pub use storage::Storage;

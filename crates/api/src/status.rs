@@ -10,6 +10,7 @@ use vaultyard_plan::quorum::{self, Census, Member, Presence};
 use crate::control::Record;
 use crate::phase::{Phase, Role};
 use crate::snapshots::Listed;
+use crate::storage::Storage;
 
 /// The status of a cluster; see `vaultyard_model::status::Status`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -74,6 +75,9 @@ pub struct Server {
     pub image: Option<String>,
     /// The last termination of its process.
     pub last_end: Option<LastEnd>,
+    /// How much it stores, once that has been measured.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage: Option<Storage>,
     /// Why it is unhealthy; empty if it is healthy.
     pub why: Vec<String>,
 }
@@ -216,6 +220,7 @@ impl From<&status::ServerStatus> for Server {
                 .last_end
                 .as_ref()
                 .map(|(at, reason)| LastEnd { at: at.to_string(), reason: reason.clone() }),
+            storage: server.storage.map(Storage::from),
             why: server.why.clone(),
         }
     }

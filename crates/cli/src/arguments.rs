@@ -178,6 +178,19 @@ Examples:
     Pause(holds::Pause),
     /// Resume automation after `pause`
     Resume(holds::Resume),
+    /// Write an archive with status, documents, versions, events, logs and metrics, and no secrets
+    #[command(after_help = "\
+Works while the cluster is stopped, sealed or without quorum, and lists what it cannot collect. Prints the \
+path of the archive, which only you can read.
+
+Examples:
+  vaultyard support-bundle
+  vaultyard support-bundle --environment production --out incident.tar.gz")]
+    SupportBundle {
+        /// The file to create [default: vaultyard-support-TIME.tar.gz]
+        #[arg(long, value_name = "FILE")]
+        out: Option<PathBuf>,
+    },
     /// Print environment variables for your shell (BAO_ADDR, VAULT_ADDR, ...)
     #[command(after_help = "\
 On Kubernetes, if the proxies have no Ingress or Gateway, a background process forwards a local port \
@@ -318,6 +331,8 @@ pub(crate) enum Controller {
     Adopt,
     /// Print the most recent client reads from the server in this pod, and exit
     Reads,
+    /// Print the metrics of the server in this pod, and exit
+    Metrics,
     /// Store another cluster's snapshot from standard input, and exit
     ReceiveSnapshot {
         /// The size of the snapshot

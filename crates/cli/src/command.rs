@@ -29,6 +29,7 @@ mod run;
 mod settings;
 mod snapshot;
 mod status;
+mod support_bundle;
 mod up;
 mod why;
 
@@ -90,6 +91,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Unseal(unseal), _) => wait(holds::unseal(common, &unseal)),
         (Command::Pause(pause), _) => wait(holds::pause(common, &pause)),
         (Command::Resume(resume), _) => wait(holds::resume(common, &resume)),
+        (Command::SupportBundle { out }, _) => wait(support_bundle::run(common, out)),
         (Command::Env { .. }, Local) => env::local::run(common),
         (Command::Env { forward_for: None }, Kubernetes) => wait(env::kubernetes::run(common)),
         (Command::Env { forward_for: Some(session) }, Kubernetes) => {

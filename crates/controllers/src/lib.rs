@@ -45,6 +45,7 @@ pub mod reviewer;
 pub mod rollback;
 pub mod rollout;
 mod sealing;
+pub mod server_metrics;
 mod settings;
 pub mod sites;
 pub mod snapshots;

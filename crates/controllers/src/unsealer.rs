@@ -349,6 +349,8 @@ impl PodPorts {
             operator: new_session(),
             host: Arc::new(host.clone()),
             process: host.watch_process(),
+            data: paths.data(),
+            admin_socket: paths.admin_socket(),
             volume: Arc::new(volume),
             log: &log,
             configuration: Arc::new(PodConfiguration { paths: paths.clone() }),

@@ -33,6 +33,12 @@ fn full_status() -> ClusterStatus {
         certificate: Some(Certificate { serial: text(), not_after: text() }),
         image: Some(text()),
         last_end: Some(LastEnd { at: text(), reason: text() }),
+        storage: Some(vaultyard_api::Storage {
+            size_bytes: Some(1),
+            reclaimable_bytes: Some(1),
+            leases: Some(1),
+            tokens: Some(1),
+        }),
         why: vec![text()],
     };
     let condition = Condition { kind: text(), status: text(), reason: text(), message: text() };

@@ -82,7 +82,7 @@ pub async fn keep<T: Clone + Send + Sync>(
         if let Some(step) = round.did {
             debug!(reconciler = name, step, "done");
         }
-        note(name, &report, (round.waiting, reconciler.found()), clock.now());
+        note(name, &report, round.waiting, reconciler.as_ref(), clock.now());
         let pause = if round.did.is_some() { round.next } else { round.next.max(SHORTEST_PAUSE) };
         tokio::select! {
             () = tokio::time::sleep(pause) => {}
@@ -96,12 +96,14 @@ pub async fn keep<T: Clone + Send + Sync>(
 fn note(
     name: &str,
     report: &watch::Sender<Report>,
-    (waiting, found): (Option<Waiting>, Option<String>),
+    waiting: Option<Waiting>,
+    reconciler: &dyn Reconciler,
     now: Timestamp,
 ) {
+    let (found, storage) = (reconciler.found(), reconciler.storage());
     report.send_if_modified(|last| {
         let news = last.waiting != waiting || !last.begun;
-        let found_news = last.found != found;
+        let found_news = last.found != found || last.storage != storage;
         if let Some(waiting) = waiting.as_ref().filter(|_| news) {
             if waiting.stuck {
                 warn!(reconciler = name, "cannot continue: {}", waiting.reason);
@@ -113,7 +115,7 @@ fn note(
             last.last_success = Some(now);
         }
         last.waiting = waiting;
-        (last.found, last.begun) = (found, true);
+        (last.found, last.storage, last.begun) = (found, storage, true);
         news || found_news
     });
 }

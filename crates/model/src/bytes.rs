@@ -1,4 +1,4 @@
-//! Formats byte counts as Kubernetes quantities: `10Gi`, `256Mi`.
+//! Formats byte counts as Kubernetes quantities (`10Gi`), or rounded (`1.5 GiB`).
 
 use std::fmt;
 
@@ -14,6 +14,18 @@ impl fmt::Display for Binary {
             Some((unit, shift)) => write!(f, "{}{unit}", bytes >> shift),
             None => write!(f, "{bytes}"),
         }
+    }
+}
+
+/// Displays a byte count for people, with one decimal.
+pub struct Rounded(pub u64);
+
+impl fmt::Display for Rounded {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let units = [("TiB", 40), ("GiB", 30), ("MiB", 20)];
+        let (unit, shift) =
+            units.into_iter().find(|(_, shift)| self.0 >> shift > 0).unwrap_or(("KiB", 10));
+        write!(f, "{:.1} {unit}", self.0 as f64 / (1_u64 << shift) as f64)
     }
 }
 

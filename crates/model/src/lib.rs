@@ -18,6 +18,7 @@ pub mod port;
 pub mod secret;
 pub mod software;
 pub mod status;
+pub mod storage;
 pub mod usage;
 pub mod value;
 pub mod verification;

@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 
+use crate::storage::StorageUsage;
 use crate::{Address, ClusterName, ServerName, Version, Zone};
 
 /// The status of a cluster.
@@ -94,6 +95,8 @@ pub struct ServerStatus {
     pub image: Option<String>,
     /// The time and description of its last unplanned termination.
     pub last_end: Option<(Timestamp, String)>,
+    /// How much it stores; `None` until it has been measured.
+    pub storage: Option<StorageUsage>,
     /// Its health issues; empty if it is healthy.
     pub why: Vec<String>,
 }

@@ -14,6 +14,7 @@
 //! | [`repair`] | when a step may change a server's data |
 //! | [`compaction`] | the next step of a compaction |
 //! | [`holds`] | what an operator's seal or pause suspends, and how it is reported |
+//! | [`capacity`] | when storage, leases or tokens need attention |
 //! | [`change`] | which document changes an existing cluster rejects |
 //! | [`production`] | why a cluster is not ready for production |
 //! | [`proposal`] | how a document change would affect running servers |
@@ -22,6 +23,7 @@
 //! | [`versions`] | which version changes are supported, and which are irreversible |
 //! | [`shutdown`] | the order in which servers are stopped |
 
+pub mod capacity;
 pub mod change;
 pub mod compaction;
 pub mod health_issue;

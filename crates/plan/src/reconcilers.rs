@@ -191,6 +191,8 @@ macro_rules! reconciler_table {
             }),
             ..row("drift", ReportScope::OfLeader)
         }, per_cluster: drift::build;
+        /// Measures a server's storage, leases and tokens.
+        STORAGE = Row { quiet: true, ..row("storage", ReportScope::OfEveryServer) }, per_server: storage_usage::build;
         /// Takes the snapshot before a version change, on Kubernetes.
         ASKED_SNAPSHOTS = Row { reported_as: "snapshots", ..row("asked-snapshots", ReportScope::Within) };
         /// Maintains the accounts that an unsealer uses to test logins, on Kubernetes.

@@ -13,6 +13,7 @@ use vaultyard_model::status::{
 };
 use vaultyard_model::{Cluster, ServerName};
 
+use crate::capacity;
 use crate::health_issue::{self, ExitText, HealthIssue};
 use crate::history::History;
 use crate::production;
@@ -65,11 +66,14 @@ pub fn compose(input: Input<'_>) -> Status {
         (phase, _) => phase,
     };
     let controllers = input.reconcilers.controllers().into_iter();
+    let mut conditions = conditions(phase, &reason, &input);
+    conditions.extend(lost);
+    conditions.extend(capacity::condition(&servers, input.seen));
     Status {
         name: input.cluster.name.clone(),
         target: input.target,
         phase,
-        conditions: conditions(phase, &reason, &input).into_iter().chain(lost).collect(),
+        conditions,
         reason,
         address: input.url,
         servers,
@@ -124,6 +128,7 @@ fn server(site: &Site, input: &Input<'_>, unsealer: Option<&Waiting>) -> ServerS
         last_end: seen
             .and_then(|seen| seen.last_end.as_ref())
             .map(|end| (end.at, ExitText(&end.exit).to_string())),
+        storage: input.reconcilers.storage(&site.name),
         why,
     }
 }

@@ -19,6 +19,7 @@ pub mod reload;
 pub mod restore_schedule;
 pub mod served_certificate;
 pub mod snapshot_schedule;
+mod storage_usage;
 mod unseal;
 
 use tokio::sync::watch;

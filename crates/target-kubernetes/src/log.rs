@@ -24,8 +24,28 @@ impl Api {
         tail: usize,
         follow: bool,
     ) -> Result<impl Stream<Item = Result<String, ApiError>> + Send + use<>, ApiError> {
-        let (tail, follow) = (tail.to_string(), follow.to_string());
-        let narrowed = [("container", container), ("tailLines", &tail), ("follow", &follow)];
+        self.log_of_instance(pod, container, tail, follow, false).await
+    }
+
+    /// Like [`Self::log`]. With `previous`, reads the log from before the container's last restart.
+    ///
+    /// # Errors
+    /// Fails if the log cannot be read.
+    pub async fn log_of_instance(
+        &self,
+        pod: &Reference,
+        container: &str,
+        tail: usize,
+        follow: bool,
+        previous: bool,
+    ) -> Result<impl Stream<Item = Result<String, ApiError>> + Send + use<>, ApiError> {
+        let (tail, follow, previous) = (tail.to_string(), follow.to_string(), previous.to_string());
+        let narrowed = [
+            ("container", container),
+            ("tailLines", &tail),
+            ("follow", &follow),
+            ("previous", &previous),
+        ];
         let ending = format!("/log{}", query(&narrowed));
         let body = self.stream(call("read the log of", pod, Method::GET, &ending, None)).await?;
         let lines = Lines { api: self.clone(), pod: pod.clone(), body, read: BytesMut::new() };

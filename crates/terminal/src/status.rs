@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 pub(crate) use vaultyard_admin::changes::state;
-use vaultyard_api::{Condition, Listed, Server, Status};
+use vaultyard_api::{Condition, Listed, Role, Server, Status};
+use vaultyard_model::bytes::Rounded;
 use vaultyard_model::duration::Short;
 
 use super::{or_dash, table};
@@ -28,6 +29,7 @@ pub fn show(status: &Status, now: Timestamp) -> String {
     if let Some(kept) = &status.snapshots {
         text.push_str(&format!("Snapshot {}\n", snapshots(kept, now)));
     }
+    text.push_str(&storage(&status.servers));
     text.push('\n');
     text.push_str(&servers(&status.servers, now));
     let troubled: Vec<_> =
@@ -38,6 +40,24 @@ pub fn show(status: &Status, now: Timestamp) -> String {
     for controller in troubled {
         let error = controller.last_error.as_deref().unwrap_or("has not started yet");
         text.push_str(&format!("{}: {error}\n", controller.name));
+    }
+    text
+}
+
+/// Returns the lines about the largest server's storage and the leader's counts, as far as they are known.
+fn storage(servers: &[Server]) -> String {
+    let mut text = String::new();
+    let sized =
+        servers.iter().filter_map(|it| Some((it.storage?.size_bytes?, it.storage?, &it.name)));
+    if let Some((size, storage, name)) = sized.max_by_key(|(size, ..)| *size) {
+        let unused = storage.reclaimable_bytes.map(|it| format!(", {} reclaimable", Rounded(it)));
+        let largest = if servers.len() > 1 { format!(" (largest: {name})") } else { String::new() };
+        text += &format!("Storage  {}{}{largest}\n", Rounded(size), unused.unwrap_or_default());
+    }
+    let leader = servers.iter().find(|it| it.role == Role::Leader).and_then(|it| it.storage);
+    if let Some((leases, tokens)) = leader.and_then(|it| Some((it.leases?, it.tokens))) {
+        let tokens = tokens.map_or("not counted yet".to_owned(), |count| count.to_string());
+        text += &format!("Leases   {leases}\nTokens   {tokens}\n");
     }
     text
 }
@@ -161,6 +181,26 @@ mod tests {
             proven: proven.then(|| taken.to_owned()),
             bucket: None,
         }
+    }
+
+    #[test]
+    fn the_largest_storage_and_the_leaders_counts_are_shown() {
+        let server = |name: &str, role: &str, storage: serde_json::Value| {
+            let server = serde_json::json!({"name": name, "address": "", "role": role, "why": [], "storage": storage});
+            serde_json::from_value::<Server>(server).unwrap()
+        };
+        let servers = [
+            server(
+                "vault-0",
+                "standby",
+                serde_json::json!({"sizeBytes": 3 << 29, "reclaimableBytes": 512}),
+            ),
+            server("vault-1", "leader", serde_json::json!({"sizeBytes": 1 << 20, "leases": 12})),
+            server("vault-2", "none", serde_json::Value::Null),
+        ];
+        let lines = "Storage  1.5 GiB, 0.5 KiB reclaimable (largest: vault-0)\nLeases   12\nTokens   not counted yet\n";
+        assert_eq!(storage(&servers), lines);
+        assert_eq!(storage(&servers[2..]), "");
     }
 
     #[test]

@@ -38,6 +38,7 @@ fn server(index: usize, zones: usize) -> Server {
         }),
         image: None,
         last_end: None,
+        storage: None,
         why: Vec::new(),
     }
 }

@@ -16,6 +16,7 @@ mod connection;
 mod generate_root;
 mod json;
 mod login;
+pub mod metrics;
 #[cfg(test)]
 mod scripted;
 mod server;

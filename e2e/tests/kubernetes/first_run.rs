@@ -101,6 +101,7 @@ pub(crate) fn a_stopped_or_destroyed_cluster_restarts_with_its_data(cluster: &Ku
     let status =
         cluster.wait_for("stopped", |status| status.reason.contains("the cluster is stopped"));
     assert_eq!(status.phase, "Pending");
+    crate::support_bundle::is_written_without_servers(cluster);
 
     let said = cluster.up(&[]);
     assert_eq!(said.code, Some(0), "{said:#?}\n{}", cluster.all_there_is());

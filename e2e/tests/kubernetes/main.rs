@@ -30,3 +30,4 @@ mod recovery;
 mod safety;
 mod settings;
 mod soak;
+mod support_bundle;

@@ -1,12 +1,12 @@
 //! Commands that inspect or access a running cluster.
 
 use std::net::TcpStream;
-use std::process::Command;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use vaultyard_e2e::bundle::exported_share;
 use vaultyard_e2e::kubernetes::Kube;
-use vaultyard_e2e::{Said, wait};
+use vaultyard_e2e::wait;
 
 /// Follows the README: access is through a local port that closes with the terminal.
 #[track_caller]
@@ -58,16 +58,7 @@ pub(crate) fn keys_are_verified_and_exported(cluster: &Kube) {
     let restore = cluster.vaultyard(&["keys", "verify", "--restore"]);
     assert_eq!(restore.code, Some(2), "{restore:#?}");
     assert!(restore.stderr.contains("snapshot verify --restore"), "{restore:#?}");
-    let folder = tempfile::tempdir().unwrap();
-    let identity = folder.path().join("identity");
-    let _ = Said::from_command(Command::new("age-keygen").arg("-o").arg(&identity)).done();
-    let recipient = Said::from_command(Command::new("age-keygen").arg("-y").arg(&identity)).done();
-    let words = ["keys", "export", "--shares", "1", "--recipient", recipient.trim()];
-    let exported = cluster.vaultyard(&words).done();
-    let begin = exported.find("-----BEGIN AGE").unwrap_or_else(|| panic!("{exported}"));
-    let file = cluster.write("share.age", &exported[begin..]);
-    let mut age = Command::new("age");
-    let share = Said::from_command(age.arg("--decrypt").arg("-i").arg(&identity).arg(&file)).done();
+    let share = exported_share(|words| cluster.vaultyard(words));
     // Base64 of 33 bytes.
     assert_eq!(share.trim().len(), 44, "it is no share");
 }

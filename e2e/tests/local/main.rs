@@ -45,6 +45,7 @@ mod shared_storage;
 mod snapshots;
 mod soak;
 mod state_folder;
+mod support_bundle;
 mod surroundings;
 mod take_over;
 mod take_place;

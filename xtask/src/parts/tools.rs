@@ -42,7 +42,11 @@ pub(crate) const TOOLS: [Tool; 12] = [
     Tool { packages: &[DIG], tests: &[("e2e/local", "dns::")] },
     Tool {
         packages: &[AGE],
-        tests: &[("e2e/local", "keys::exported_shares"), ("e2e/local", "rekeys::rewrap_encrypts")],
+        tests: &[
+            ("e2e/local", "keys::exported_shares"),
+            ("e2e/local", "rekeys::rewrap_encrypts"),
+            ("e2e/local", "support_bundle::"),
+        ],
     },
     Tool { packages: &[SOFTHSM], tests: &[("keys/module", "")] },
     Tool {

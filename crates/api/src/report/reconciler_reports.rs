@@ -8,6 +8,8 @@ use serde_json::Value;
 use vaultyard_model::port::reconciler::{Report, Waiting};
 use vaultyard_plan::reconcilers::{ALL, Reports, Row};
 
+use crate::Storage;
+
 /// The status of each reconciler, by its reported name.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 #[serde(transparent)]
@@ -23,6 +25,8 @@ struct ReconcilerReport {
     begun: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     found: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    storage: Option<Storage>,
 }
 
 impl ReconcilerReports {
@@ -59,18 +63,19 @@ impl From<&Reports> for ReconcilerReports {
 }
 
 impl From<Report> for ReconcilerReport {
-    fn from(Report { last_success, waiting, begun, found }: Report) -> Self {
+    fn from(Report { last_success, waiting, begun, found, storage }: Report) -> Self {
         let stuck = waiting.as_ref().is_some_and(|waiting| waiting.stuck);
         let waiting = waiting.map(|waiting| waiting.reason);
-        Self { last_success, waiting, stuck, begun, found }
+        Self { last_success, waiting, stuck, begun, found, storage: storage.map(Into::into) }
     }
 }
 
 impl From<&ReconcilerReport> for Report {
     fn from(reported: &ReconcilerReport) -> Self {
-        let ReconcilerReport { last_success, waiting, stuck, begun, found } = reported.clone();
+        let ReconcilerReport { last_success, waiting, stuck, begun, found, storage } =
+            reported.clone();
         let waiting = waiting.map(|reason| Waiting { reason, stuck });
-        Self { last_success, waiting, begun, found }
+        Self { last_success, waiting, begun, found, storage: storage.map(Into::into) }
     }
 }
 

@@ -11,7 +11,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
         "Delivery commands",
         &["init", "deliver", "releases", "approve", "reject", "promote", "maintenance", "history"],
     ),
-    ("Troubleshooting commands", &["why", "logs"]),
+    ("Troubleshooting commands", &["why", "logs", "support-bundle"]),
     ("Recovery commands", &["recover", "replace", "compact", "seal", "unseal", "pause", "resume"]),
     (
         "Management commands",
@@ -31,7 +31,7 @@ pub(super) fn grouped(command: Command) -> Command {
             let about = command.find_subcommand(name).and_then(Command::get_about);
             let _ = writeln!(
                 template,
-                "  {literal}{name:<12}{literal:#}  {}",
+                "  {literal}{name:<14}{literal:#}  {}",
                 about.cloned().unwrap_or_default()
             );
         }

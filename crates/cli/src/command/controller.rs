@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use vaultyard_controllers::{
     certificates, cluster, images, key_commands, key_store, prepare, prover, proxy, reads,
-    receiving, unsealer,
+    receiving, server_metrics, unsealer,
 };
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::logging;
@@ -27,6 +27,7 @@ pub(super) fn run(verbose: u8, controller: Controller) -> Result<ExitCode, Failu
         Controller::RepairLogin => wait(key_commands::repair_login()),
         Controller::ReceiveSnapshot { bytes } => wait(receiving::receive(bytes)),
         Controller::Reads => reads::print(),
+        Controller::Metrics => wait(server_metrics::print()),
         Controller::Prover => wait(prover::run()),
         Controller::Proxy => wait(proxy::run()),
         Controller::Certificates => wait(certificates::run()),

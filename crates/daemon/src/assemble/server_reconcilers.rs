@@ -47,6 +47,8 @@ pub(super) fn start_shared(
             operator: target_ports.session.clone(),
             host: Arc::new(server.clone()),
             process: server.watch_process(),
+            data: target_ports.paths().server(name).data(),
+            admin_socket: target_ports.paths().server(name).admin_socket(),
             volume: Arc::new(volume),
             log: &target_ports.key_storage.log,
             configuration: Arc::new(Configured(target_ports.launcher.clone(), name.clone())),

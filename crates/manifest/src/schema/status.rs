@@ -65,6 +65,12 @@ fn server() -> Json {
             text("at", "When the process terminated."),
             text("reason", "Why the process terminated."),
         ])),
+        field("storage", "How much the server stores. It can be two minutes old.", object([
+            integer("sizeBytes", "The disk space of its Raft databases."),
+            integer("reclaimableBytes", "The part of that size that holds no data."),
+            integer("leases", "The cluster's leases, including those of tokens. Only the leader reports them."),
+            integer("tokens", "The cluster's service tokens, counted every ten minutes. Only the leader reports them."),
+        ])),
         list("why", "The server's health issues. Empty if it is healthy.", schema_for_type("string")),
     ])
 }

@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 
 use crate::status::ControllerStatus;
+use crate::storage::StorageUsage;
 
 /// A reconciler for one invariant, such as an unsealed server, fresh certificates or a revoked initial root token.
 #[async_trait]
@@ -16,6 +17,11 @@ pub trait Reconciler: Send {
 
     /// Returns details for the condition's message in the healthy state, if any.
     fn found(&self) -> Option<String> {
+        None
+    }
+
+    /// Returns the latest measurements of its server, if this reconciler takes them.
+    fn storage(&self) -> Option<StorageUsage> {
         None
     }
 }
@@ -51,6 +57,8 @@ pub struct Report {
     pub begun: bool,
     /// Details for the healthy condition's message. See [`Reconciler::found`].
     pub found: Option<String>,
+    /// See [`Reconciler::storage`].
+    pub storage: Option<StorageUsage>,
 }
 
 impl Report {

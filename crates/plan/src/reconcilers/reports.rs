@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use vaultyard_model::ServerName;
 use vaultyard_model::port::reconciler::{Report, Waiting};
 use vaultyard_model::status::{Condition, ControllerStatus};
+use vaultyard_model::storage::StorageUsage;
 
-use super::{ALL, ReportScope, Row};
+use super::{ALL, ReportScope, Row, STORAGE};
 
 /// One report per reconciler, or per reconciler and server.
 #[derive(Debug, Clone, Default)]
@@ -15,7 +16,11 @@ pub struct Reports(BTreeMap<&'static str, Vec<(Option<ServerName>, Report)>>);
 impl Reports {
     /// Adds a report. `server` is set for reconcilers that run per server.
     pub fn add(&mut self, row: &'static Row, server: Option<ServerName>, report: Report) {
-        if row.quiet && report.waiting.is_none() && report.found.is_none() {
+        if row.quiet
+            && report.waiting.is_none()
+            && report.found.is_none()
+            && report.storage.is_none()
+        {
             return;
         }
         self.0.entry(row.name).or_default().push((server, report));
@@ -46,6 +51,12 @@ impl Reports {
     /// Returns the details that the instances of a reconciler have found.
     pub(crate) fn found(&self, row: &Row) -> impl Iterator<Item = &str> {
         self.0.get(row.name).into_iter().flatten().filter_map(|(_, report)| report.found.as_deref())
+    }
+
+    /// Returns the latest measurements of a server.
+    pub fn storage(&self, server: &ServerName) -> Option<StorageUsage> {
+        let mut all = self.0.get(STORAGE.name)?.iter();
+        all.find(|(of, _)| of.as_ref() == Some(server))?.1.storage
     }
 
     /// Returns the reconciler lines of `status`.

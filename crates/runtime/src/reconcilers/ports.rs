@@ -1,6 +1,7 @@
 //! The ports that a target supplies to the shared reconcilers.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use tokio::sync::watch;
@@ -84,6 +85,10 @@ pub struct ServerPorts<'a> {
     pub host: Arc<dyn Host>,
     /// The state of its process.
     pub process: watch::Receiver<ProcessSeen>,
+    /// The directory of its raft storage.
+    pub data: PathBuf,
+    /// Its Unix socket.
+    pub admin_socket: PathBuf,
     /// Its unsealer's records.
     pub volume: Arc<dyn Volume>,
     /// The record of when each server was last unsealed.

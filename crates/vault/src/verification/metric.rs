@@ -5,6 +5,7 @@ use vaultyard_model::verification::ExpectedMetric;
 
 use super::reason::Reason;
 use super::requests::{Ask, Requests};
+use crate::metrics::sum;
 
 /// Polls until the metric is within bounds. A new leader needs a few seconds to publish most gauges.
 pub(super) async fn holds(
@@ -30,25 +31,5 @@ pub(super) async fn holds(
             let got = found.map_or("no such metric".to_owned(), |it| it.to_string());
             return Err(Reason::Value { name: name.clone(), expected, got });
         }
-    }
-}
-
-/// Sums all series with this name, from lines of `NAME[{LABELS}] VALUE [TIME]` (Prometheus, "Exposition formats").
-fn sum(text: &str, name: &str) -> Option<f64> {
-    let value = |line: &str| {
-        let rest = line.strip_prefix(name).filter(|rest| rest.starts_with(['{', ' ']))?;
-        rest.rsplit('}').next()?.split_whitespace().next()?.parse::<f64>().ok()
-    };
-    text.lines().filter_map(value).reduce(|sum, value| sum + value)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn all_series_of_just_this_name_are_summed_up() {
-        let text = "# HELP a 7\na{x=\"} 9\"} 1\na{x=\"y\"} 2e1 1700\na_count 100\nb 4\n";
-        assert_eq!(["a", "b", "c"].map(|name| sum(text, name)), [Some(21.0), Some(4.0), None]);
     }
 }

@@ -145,6 +145,14 @@ fn without_numbers(status: &ClusterStatus) -> ClusterStatus {
         for server in servers {
             server.applied_index = None;
             server.last_index.take_if(|_| has_leader);
+            // A value that becomes known or unknown is written at once.
+            if let Some(api::Storage { size_bytes, reclaimable_bytes, leases, tokens }) =
+                &mut server.storage
+            {
+                for number in [size_bytes, reclaimable_bytes, leases, tokens] {
+                    *number = number.and(Some(0));
+                }
+            }
         }
     }
     if let Valid(controllers) = &mut status.controllers {
