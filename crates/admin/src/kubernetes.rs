@@ -16,6 +16,7 @@ mod import;
 pub mod install;
 pub mod login;
 mod observe;
+pub(crate) mod open_snapshot;
 pub mod operations;
 mod plan;
 pub mod plugins;

@@ -19,8 +19,10 @@ mod request;
 mod rollback;
 mod rollout_progress;
 mod saved_plan;
+mod secret_restore;
 mod servers;
 mod settings;
+mod snapshot_admin;
 pub mod support;
 mod table;
 mod timeline;
@@ -48,7 +50,9 @@ pub use record::record_action;
 pub use request::{Applied, ApplyRequest, DestroyOptions, Protection, ServerChange, Takeover};
 pub use rollback::Declared;
 pub use saved_plan::SavedPlan;
+pub use secret_restore::SecretRestorePlan;
 pub use servers::refuse_unknown_server;
+pub use snapshot_admin::{OpenSnapshot, SnapshotAdmin};
 pub use table::table;
 
 /// The result of an operation.

@@ -7,6 +7,7 @@ mod guard;
 mod holds;
 mod import;
 mod observe;
+mod open_snapshot;
 mod plan;
 mod rekey;
 mod repair;

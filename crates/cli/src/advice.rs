@@ -150,7 +150,6 @@ fn for_runtime_error(error: &RuntimeError) -> Option<String> {
         E::NotTaken(_) => "the server's data was not changed",
         E::NotInPlace(_) => WAITS,
         E::SharesNotKept(_) => OTHER_SHARES,
-        E::ReachesOut(_) => "restore the snapshot on a machine that is isolated from the network",
         E::Sealed => "import it without spec.seal, and add spec.seal afterwards",
         E::OtherSeal => "the snapshot may predate spec.seal or its current key; use a newer one",
         E::NothingToUndo => "to change anything else, run `vaultyard apply`",
@@ -251,9 +250,6 @@ fn for_daemon_error(error: &DaemonError) -> Option<String> {
             "run `vaultyard keys repair-login` to restore it with the stored keys"
         }
         E::NobodyLeads(_) => "run `vaultyard status` to check the cluster",
-        E::SecretEnginesUnknown(_) => {
-            "the cluster must be running to check whether its secrets engines use external systems"
-        }
         E::NotReplaced(_) => "run `vaultyard up` to resume",
         E::TaskEnded(_) | E::TaskFailed(..) => {
             "this is a bug in Vaultyard; run `up` again to resume"

@@ -317,7 +317,7 @@ pub(crate) enum Steps {
 }
 
 /// The commands that run inside pods.
-#[derive(Clone, Copy, Subcommand)]
+#[derive(Subcommand)]
 pub(crate) enum Controller {
     /// Install a server's files, and exit
     Prepare,
@@ -338,6 +338,11 @@ pub(crate) enum Controller {
         /// The size of the snapshot
         #[arg(long)]
         bytes: u64,
+    },
+    /// Run an isolated copy of a snapshot in this pod while standard input receives a heartbeat
+    OpenSnapshot {
+        /// The snapshot name
+        name: String,
     },
     /// Run temporary servers for the restore tests of the unsealer in this pod
     Prover,

@@ -110,6 +110,11 @@ pub enum ControllerError {
     /// A temporary server failed to start or exited.
     #[error("the temporary server is not running: {0}")]
     NoThrowAwayServer(String),
+    /// Another process uses the pod's only temporary server.
+    #[error(
+        "cannot start a temporary server: a restore test or `vaultyard snapshot open` is using this pod's; try again when it has finished"
+    )]
+    ThrowAwayServerInUse,
     /// A temporary server was not cleaned up in time.
     #[error("the temporary server was not removed within {0:?}")]
     ThrowAwayServerStays(Duration),

@@ -25,6 +25,7 @@ pub mod leaving;
 pub mod membership;
 pub mod mounted;
 pub mod named;
+pub mod open_snapshot;
 pub mod operating;
 pub mod operation;
 pub mod own_logins;

@@ -5,6 +5,7 @@
 
 use std::fs::{self, File};
 use std::io;
+use std::os::fd::AsRawFd;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
@@ -19,6 +20,7 @@ use vaultyard_model::chain;
 use vaultyard_model::duration::Short;
 use vaultyard_render::server_log::reason_of_end;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::isolation::{NetworkIsolation, names_a_proxy};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system;
 use vaultyard_target_kubernetes::pod::{Paths, server_process};
@@ -26,13 +28,14 @@ use vaultyard_target_local::Spawner;
 use zeroize::Zeroizing;
 
 use crate::error::ControllerError;
+use crate::throw_away;
 
 /// How often to check whether a temporary server is requested.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How often to check whether it is still requested.
 const SOON: Duration = Duration::from_millis(100);
-/// The maximum lifetime of a temporary server. It holds a copy of all data, and its requester may have exited.
-const LONGEST: Duration = Duration::from_secs(15 * 60);
+/// The maximum lifetime of a temporary server. It holds a copy of all data, and its requester may hang.
+const LONGEST: Duration = Duration::from_hours(1);
 /// The name of its log file.
 pub(crate) const LOG: &str = "log";
 const MODE: u32 = 0o600;
@@ -75,13 +78,18 @@ impl Prover {
     }
 
     fn is_wanted(&self) -> bool {
+        if self.paths.throw_away().exists()
+            && let Err(error) = throw_away::clear_abandoned(&self.paths)
+        {
+            warn!("cannot check whether the temporary server is still needed: {error}");
+        }
         self.paths.throw_away().exists()
     }
 
     /// Runs one temporary server until the request is withdrawn.
     async fn run_one(&self) {
         match self.start().await {
-            Ok(mut child) => {
+            Ok((mut child, _spawner)) => {
                 info!("started a temporary server");
                 let group = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
                 tokio::select! {
@@ -113,15 +121,18 @@ impl Prover {
         }
     }
 
-    async fn start(&self) -> io::Result<Child> {
+    /// Starts the server. It is killed when the returned spawner is dropped.
+    async fn start(&self) -> io::Result<(Child, Spawner)> {
         let folder = self.paths.throw_away_folder();
         durable::make_private_folder(&folder.join("data"))?;
         let server = server_process(&self.paths)?;
         let server = server.ok_or_else(|| io::Error::other("this pod's server is not running"))?;
         let log = File::create(folder.join(LOG))?;
         let environment = Zeroizing::new(fs::read(format!("/proc/{server}/environ"))?);
-        // The binary is in another container, and is reachable through its process.
-        let mut command = Command::new(format!("/proc/{server}/exe"));
+        // The binary is in another container, and is reachable through its process. An isolated process may not follow
+        // that link (landlock(7), "Ptrace restrictions"), so it is opened here.
+        let program = File::open(format!("/proc/{server}/exe"))?;
+        let mut command = Command::new(format!("/proc/self/fd/{}", program.as_raw_fd()));
         command
             .arg("server")
             .arg(format!("-config={}", self.paths.throw_away().display()))
@@ -132,7 +143,19 @@ impl Prover {
             .stdin(Stdio::null())
             .stdout(log.try_clone()?)
             .stderr(log);
-        self.spawner.spawn(command).await
+        let mut spawner = self.spawner.clone();
+        let isolation = durable::read(&self.paths.throw_away_isolation())?;
+        let isolation: Option<NetworkIsolation> =
+            isolation.as_deref().map(serde_json::from_slice).transpose()?;
+        // An admission webhook may have added a proxy that the seal needs.
+        let has_proxy = inherited(&environment).any(|(name, _)| names_a_proxy(name));
+        if let Some(isolation) = isolation.filter(|it| it.ports.is_empty() || !has_proxy) {
+            command.envs(isolation.environment);
+            let (isolated, blocked) = spawner.isolated(isolation.ports).await?;
+            info!(?blocked, "isolating the temporary server");
+            spawner = isolated;
+        }
+        Ok((spawner.spawn(command).await?, spawner))
     }
 
     /// Reports why the temporary server is not running.

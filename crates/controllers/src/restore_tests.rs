@@ -9,7 +9,7 @@ use vaultyard_api::{Restored, VerifiedSnapshot};
 use vaultyard_model::Version;
 use vaultyard_model::observed::ServerSeen;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_runtime::failure::{Failure, cannot, failed, refused};
+use vaultyard_runtime::failure::{Failure, failed, refused};
 use vaultyard_runtime::reconcilers::restore_schedule::Restoring;
 use vaultyard_runtime::restore_test;
 use vaultyard_runtime::snapshots::found;
@@ -17,8 +17,8 @@ use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::folder::Name;
 
-use super::leader_access::{AtLeader, IntactSnapshot, LeaderAccess};
-use super::throw_away::{self, ThrowAwayServer};
+use super::leader_access::{IntactSnapshot, LeaderAccess};
+use super::throw_away::{Asked, ThrowAwayServer};
 use crate::error::ControllerError;
 
 /// The runner of restore tests.
@@ -36,13 +36,12 @@ impl RestoreTests {
     ) -> Result<VerifiedSnapshot, Failure> {
         let intact = self.leader_access.intact_snapshot(name).await?;
         let version = self.program_for(&intact.verified.header.version)?;
-        let AtLeader { client, login, .. } = self.leader_access.log_in().await?;
-        restore_test::refuse_reaching_out(client, &login.token).await?;
         let (bytes, unlocked) = (intact.bytes().await?, intact.unlock().await?);
         let IntactSnapshot { repository, name, ring, verified, .. } = intact;
         let (began, keys) =
             (Instant::now(), restore_test::candidates(&ring, verified.header.rekey));
-        let mounts = self.stage.restore(&keys, unlocked, bytes).await?;
+        let work = async |asked: &Asked| self.stage.restore_isolated(asked, &keys, unlocked).await;
+        let mounts = self.stage.with_server(None, bytes, work).await?.mounts;
         repository.record_verified(&name, now).await.map_err(failed)?;
         let restored = Restored { seconds: began.elapsed().as_secs_f64(), mounts, version };
         Ok(found(&name, verified, Some(restored)))
@@ -55,12 +54,18 @@ impl RestoreTests {
         let here = own
             .and_then(ServerSeen::version)
             .ok_or_else(|| failed(ControllerError::NoServerHere))?;
-        if Version::new(snapshot).is_ok_and(|snapshot| *here < snapshot) {
-            let (snapshot, here) = (snapshot.to_string(), here.clone());
-            return Err(refused(ControllerError::OlderProgram { snapshot, here }));
-        }
+        refuse_older(here, snapshot)?;
         Ok(here.to_string())
     }
+}
+
+/// Refuses a server version that is older than the snapshot's.
+pub(crate) fn refuse_older(here: &Version, snapshot: &str) -> Result<(), Failure> {
+    if Version::new(snapshot).is_ok_and(|snapshot| *here < snapshot) {
+        let (snapshot, here) = (snapshot.to_string(), here.clone());
+        return Err(refused(ControllerError::OlderProgram { snapshot, here }));
+    }
+    Ok(())
 }
 
 #[async_trait]
@@ -69,12 +74,8 @@ impl Restoring for RestoreTests {
         let name = name.to_string();
         tokio::select! {
             done = self.run_restore_test(&name, SystemClock.now()) => done.map(drop),
-            _ = stopped.next() => {
-                // Another test may have started in the meantime.
-                let _taken = self.stage.taken.lock().await;
-                let paths = &self.stage.paths;
-                throw_away::clear(paths).map_err(cannot("clear", paths.throw_away_folder()))
-            }
+            // Dropping the test releases its lock, so the prover removes the server.
+            _ = stopped.next() => Ok(()),
         }
     }
 }

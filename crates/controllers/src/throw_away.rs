@@ -1,6 +1,6 @@
 //! Manages a temporary server, which the prover runs in this pod with its own directory and loopback ports.
 
-use std::fs::File;
+use std::fs::{File, TryLockError};
 use std::io::{self, BufReader, Read};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -11,7 +11,6 @@ use rustix::fs::{Mode, OFlags, open, statvfs};
 use rustix::io::Errno;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName as TlsName;
-use tokio::sync::Mutex;
 use tokio::time::sleep;
 use vaultyard_durable as durable;
 use vaultyard_keys::access::Settings;
@@ -23,8 +22,9 @@ use vaultyard_render::kubernetes::server_configuration::throw_away;
 use vaultyard_render::server_configuration::Paths as Places;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::identities;
+use vaultyard_runtime::isolation::NetworkIsolation;
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::restore_test::{AdminLogin, TemporaryServer};
+use vaultyard_runtime::restore_test::{AdminLogin, IsolatedCopy, TemporaryServer};
 use vaultyard_snapshots::file::Unlocked;
 use vaultyard_target_kubernetes::pod::{Paths, log};
 use vaultyard_vault::Client;
@@ -33,10 +33,12 @@ use crate::error::ControllerError;
 use crate::{plugins, prover};
 
 /// The required disk space, as a multiple of the snapshot size. The server holds the uploaded, unpacked and restored
-/// data.
+/// data, and the filtered archive of an isolated copy is a fourth.
 const COPIES: u64 = 4;
 /// How long the prover may take to clean up a server.
 const GONE: Duration = Duration::from_secs(30);
+/// How long the unsealer waits while another process uses the temporary server.
+pub(crate) const LOCK_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const MODE: u32 = 0o600;
 /// The maximum length of an exit reason, in bytes.
@@ -54,12 +56,14 @@ pub(crate) struct ThrowAwayServer {
     pub(crate) name: TlsName<'static>,
     /// The auth settings to apply to another cluster's data.
     pub(crate) access: Settings,
-    /// Held while in use, because only one temporary server can run at a time.
-    pub(crate) taken: Mutex<()>,
+    /// How long to wait for the lock. Only one temporary server can run at a time.
+    pub(crate) lock_timeout: Duration,
 }
 
 /// The clients of the temporary server.
 pub(crate) struct Asked {
+    /// Its API address.
+    pub(crate) address: SocketAddr,
     /// A client with the administrator's certificate.
     pub(crate) administrator: Client,
     /// A client with Vaultyard's certificate.
@@ -67,35 +71,34 @@ pub(crate) struct Asked {
 }
 
 impl ThrowAwayServer {
-    /// Restores a snapshot of `bytes` bytes, unseals it with one of the keys, and logs in as the administrator. Returns
-    /// the number of secrets engines.
-    pub(crate) async fn restore(
+    /// Restores an isolated copy of a snapshot, unseals it with one of the keys, and logs in as the administrator.
+    pub(crate) async fn restore_isolated(
         &self,
+        asked: &Asked,
         keys: &[&Keys],
         unlocked: Unlocked<BufReader<File>>,
-        bytes: u64,
-    ) -> Result<usize, Failure> {
-        let quiet = Progress::quiet();
-        let record = self.paths.throw_away_folder().join("root-tokens.json");
-        let run_test = async |asked: &Asked| {
-            self.temporary(asked, record).test_restore(keys, unlocked, &quiet).await
-        };
-        self.with_server(None, bytes, run_test).await
+    ) -> Result<IsolatedCopy, Failure> {
+        let server = self.temporary(asked, self.paths.throw_away_folder().join("root-tokens.json"));
+        server.restore_isolated(keys, unlocked, &self.paths.volume(), &Progress::quiet()).await
     }
 
     /// Runs `work` on a temporary server sized for a snapshot of `bytes` bytes. `successor` is the server that will
-    /// take over its data, if any. Afterwards, removes everything that `work` has not moved away.
+    /// take over its data; without one, it is isolated. Afterwards, removes everything that `work` has not moved away.
     pub(crate) async fn with_server<T>(
         &self,
         successor: Option<&ServerName>,
         bytes: u64,
         work: impl AsyncFnOnce(&Asked) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
-        let _taken = self.taken.lock().await;
+        let _taken = self.lock().await?;
         clear(&self.paths).map_err(cannot("clear", self.paths.throw_away_folder()))?;
         self.gone().await?;
         self.refuse_without_room(bytes)?;
         let [api, raft] = free_addresses().map_err(cannot("listen on", "127.0.0.1"))?;
+        if let (None, Some(isolation)) = (successor, NetworkIsolation::for_cluster(&self.cluster)) {
+            let (file, text) = (self.paths.throw_away_isolation(), serde_json::to_vec(&isolation));
+            durable::replace(&file, &text.map_err(failed)?, MODE).map_err(cannot("write", &file))?;
+        }
         let text = throw_away(&self.cluster, successor, &self.places(), api, raft);
         durable::replace(&self.paths.throw_away(), text.as_bytes(), MODE)
             .map_err(cannot("write", self.paths.throw_away()))?;
@@ -103,6 +106,7 @@ impl ThrowAwayServer {
         let client =
             |tls| identities::client(api.into(), self.name.clone(), tls).for_software(software);
         let asked = Asked {
+            address: api,
             administrator: client(&self.administrator),
             vaultyard: client(&self.vaultyard),
         };
@@ -118,6 +122,17 @@ impl ThrowAwayServer {
         cleared.map_err(cannot("clear", self.paths.throw_away_folder()))?;
         gone?;
         Ok(done)
+    }
+
+    async fn lock(&self) -> Result<File, Failure> {
+        let began = Instant::now();
+        loop {
+            match try_lock(&self.paths).map_err(cannot("lock", self.paths.throw_away_lock()))? {
+                Some(lock) => return Ok(lock),
+                None if began.elapsed() < self.lock_timeout => sleep(POLL_INTERVAL).await,
+                None => return Err(failed(ControllerError::ThrowAwayServerInUse)),
+            }
+        }
     }
 
     fn refuse_without_room(&self, bytes: u64) -> Result<(), Failure> {
@@ -185,9 +200,25 @@ impl ThrowAwayServer {
     }
 }
 
+/// Returns the lock on the temporary server, unless it is held. The kernel releases it when its holder exits.
+fn try_lock(paths: &Paths) -> io::Result<Option<File>> {
+    let directory = File::open(paths.throw_away_lock())?;
+    match directory.try_lock() {
+        Ok(()) => Ok(Some(directory)),
+        Err(TryLockError::WouldBlock) => Ok(None),
+        Err(TryLockError::Error(error)) => Err(error),
+    }
+}
+
+/// Withdraws the request for a temporary server if its requester has exited or given up.
+pub(crate) fn clear_abandoned(paths: &Paths) -> io::Result<()> {
+    try_lock(paths)?.map_or(Ok(()), |_lock| clear(paths))
+}
+
 /// Signals the prover to stop the temporary server, if any.
-pub fn clear(paths: &Paths) -> io::Result<()> {
+fn clear(paths: &Paths) -> io::Result<()> {
     durable::remove(&paths.throw_away())?;
+    durable::remove(&paths.throw_away_isolation())?;
     durable::remove(&paths.throw_away_ended())
 }
 
@@ -219,6 +250,22 @@ fn free_addresses() -> io::Result<[SocketAddr; 2]> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_request_is_withdrawn_only_after_its_requester_has_released_the_lock() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::below(root.path().to_owned());
+        for directory in [paths.volume(), paths.throw_away_lock()] {
+            std::fs::create_dir(directory).unwrap();
+        }
+        let lock = try_lock(&paths).unwrap().unwrap();
+        std::fs::write(paths.throw_away(), "{}").unwrap();
+        clear_abandoned(&paths).unwrap();
+        assert!(paths.throw_away().exists());
+        lock.unlock().unwrap();
+        clear_abandoned(&paths).unwrap();
+        assert!(!paths.throw_away().exists());
+    }
 
     #[test]
     fn an_exit_message_is_truncated_sanitised_and_never_read_through_a_link() {

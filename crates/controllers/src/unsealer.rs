@@ -11,7 +11,7 @@ use rustls::ClientConfig;
 use rustls::pki_types::ServerName as TlsName;
 use serde_json::Value;
 use tokio::net::TcpListener;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tracing::{info, warn};
@@ -82,10 +82,6 @@ const LAST_ROUND: Duration = Duration::from_secs(15);
 /// Manages this pod's server until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
     let mut stops = Stops::listen()?;
-    // A previous unsealer may have died during a restore test. Clean up first, because startup can take long.
-    if let Err(error) = throw_away::clear(&Paths::default()) {
-        warn!("cannot stop a leftover temporary server: {error}");
-    }
     tokio::select! {
         () = prepared() => {}
         // If `prepare` fails, kubelet stops the unsealer and retains only its exit message, so repeat the error here.
@@ -308,7 +304,7 @@ impl PodPorts {
             name: self.own.1.clone(),
             // Service account logins are set up later, once the data is on a server that clients reach.
             access: Settings { service_accounts: None, ..settings.clone() },
-            taken: Mutex::default(),
+            lock_timeout: throw_away::LOCK_TIMEOUT,
         };
         let restore_tests = Arc::new(RestoreTests { leader_access: leader_access.clone(), stage });
         let ports = Ports {

@@ -10,7 +10,6 @@ use vaultyard_keys::stored::LoadError;
 use vaultyard_model::port::server::CallError;
 use vaultyard_model::{ServerName, Software, Version};
 use vaultyard_plan::versions::{Lost, Refused};
-use vaultyard_runtime::failure::Failure;
 use vaultyard_target_local::state::StateError;
 
 /// An error in preparing or running a local cluster.
@@ -142,9 +141,6 @@ pub enum DaemonError {
     /// There is no leader.
     #[error(transparent)]
     NobodyLeads(CallError),
-    /// The running cluster's secrets engines could not be listed.
-    #[error("{0}")]
-    SecretEnginesUnknown(Failure),
     /// There is no temporary server.
     #[error("there is no temporary server")]
     NoThrowAwayServer,

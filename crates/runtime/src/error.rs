@@ -81,12 +81,6 @@ pub enum RuntimeError {
     /// A temporary server with auto-unseal sealed itself after the restore.
     #[error("cannot decrypt the snapshot with the declared seal")]
     OtherSeal,
-    /// A copy of the cluster would revoke the original's external credentials.
-    #[error(
-        "the cluster has a secrets engine of type {0:?}: a copy would revoke credentials that the \
-         cluster has renewed since the snapshot"
-    )]
-    ReachesOut(String),
     /// Auth methods cannot be set up on a restored server.
     #[error("cannot set up auth methods: {0}")]
     NoLogins(String),

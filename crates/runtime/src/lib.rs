@@ -13,6 +13,7 @@ pub mod http1;
 pub mod http_challenges;
 pub mod identities;
 pub mod images;
+pub mod isolation;
 pub mod key_store;
 pub mod logging;
 pub mod metrics;

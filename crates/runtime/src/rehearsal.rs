@@ -11,7 +11,6 @@ use vaultyard_durable::growing;
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::Seal;
-use vaultyard_model::mount::{Purpose, keeps_to_itself};
 use vaultyard_snapshots::archive::isolate;
 use vaultyard_vault::Authorised;
 use vaultyard_vault::audit_log::{Read, last_reads};
@@ -20,6 +19,7 @@ use vaultyard_vault::verification::replay::{Replayed, with_tokens};
 use crate::document::{self, Document};
 use crate::error::RuntimeError;
 use crate::failure::{Failure, bad_input, cannot, failed};
+use crate::isolation::{engines_to_keep, without_http};
 use crate::progress::Progress;
 
 /// The sections removed from a copy, which would otherwise impersonate the original or change its resources. The
@@ -58,21 +58,6 @@ pub fn declared(mut document: Value, namespace: &str, seal: Option<&Seal>) -> Va
     document
 }
 
-/// Returns variables that point servers and plugins at a nonexistent proxy, except for each other, Kubernetes and the
-/// seal. Not every network enforces NetworkPolicy, and the unsealer in the same pod may need a cloud KMS. Go prefers
-/// the upper-case names (`httpproxy.FromEnvironment`), and the kubelet expands `$(...)`.
-fn without_http(namespace: &str, seal: Option<&Seal>) -> [(&'static str, String); 3] {
-    const NOWHERE: &str = "http://127.0.0.1:0";
-    const KUBERNETES: &str = "$(KUBERNETES_SERVICE_HOST),kubernetes.default,kubernetes.default.svc,kubernetes.default.svc.cluster.local";
-    let mut direct = vec![format!(".{namespace}.svc"), KUBERNETES.to_owned()];
-    direct.extend(seal.into_iter().flat_map(Seal::services).map(|it| it.to_string()));
-    [
-        ("HTTP_PROXY", NOWHERE.to_owned()),
-        ("HTTPS_PROXY", NOWHERE.to_owned()),
-        ("NO_PROXY", direct.join(",")),
-    ]
-}
-
 /// Returns the document of a copy of `original`.
 ///
 /// # Errors
@@ -105,14 +90,8 @@ pub async fn data(leader: Authorised<'_>, progress: &Progress) -> Result<File, F
     leader.revoke_self().await.ok();
     let archive = written.await.map_err(failed)?.map_err(cannot("write", "a temporary file"))?;
     sent.map_err(failed)?;
-    let engines = mounts.map_err(failed)?.into_iter().filter(|it| it.purpose == Purpose::Secrets);
-    let (kept, emptied): (Vec<_>, Vec<_>) = engines.partition(|it| keeps_to_itself(&it.kind));
-    for mount in emptied {
-        progress.done(format!(
-            "{mount} is empty in the copy, so that it cannot revoke external credentials"
-        ));
-    }
-    let kept = kept.into_iter().map(|it| it.uuid).collect();
+    let (kept, notes) = engines_to_keep(mounts.map_err(failed)?);
+    notes.iter().for_each(|note| progress.done(note));
     let isolated = spawn_blocking(move || isolate(archive, &kept)).await.map_err(failed)?;
     isolated.map_err(cannot("copy", "the snapshot"))
 }

@@ -1,5 +1,6 @@
 //! Tests a snapshot by restoring it into a temporary server, on any target.
 
+mod isolated;
 pub mod logins;
 mod server;
 
@@ -11,17 +12,17 @@ use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_keys::generate_root::{GeneratedRoot, RootTokenClients, generate_root};
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::access::Identity;
-use vaultyard_model::mount::keeps_to_itself;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::server::CallError;
 use vaultyard_model::{Cluster, Secret};
 use vaultyard_vault::Client;
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, failed, refused};
+use crate::failure::{Failure, bad_input, failed};
 use crate::snapshots::IN_PLACE;
 use crate::system::SystemClock;
 
+pub use isolated::{IsolatedCopy, SnapshotAccess};
 pub use server::TemporaryServer;
 
 /// The login timeout.
@@ -31,18 +32,6 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Refuses an import into a cluster with auto-unseal: it comes with unseal keys.
 pub fn refuse_a_seal(cluster: &Cluster) -> Result<(), Failure> {
     cluster.seal.as_ref().map_or(Ok(()), |_| Err(bad_input(RuntimeError::Sealed)))
-}
-
-/// Refuses the test if a copy could reach external systems: once active, it would revoke the leases that have expired
-/// since the snapshot. `token` is the administrator's token for the running cluster, and is revoked here.
-pub async fn refuse_reaching_out(client: &Client, token: &Secret) -> Result<(), Failure> {
-    let leader = client.with_token(token);
-    let kinds = leader.revoke_after(leader.mount_kinds()).await;
-    let mut kinds = kinds.map_err(failed)?.into_iter();
-    match kinds.find(|kind| !keeps_to_itself(kind)) {
-        None => Ok(()),
-        Some(kind) => Err(refused(RuntimeError::ReachesOut(kind))),
-    }
 }
 
 /// Administrator access to a server whose data trusts an earlier CA that was since replaced or lost.

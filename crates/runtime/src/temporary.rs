@@ -3,10 +3,12 @@
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::time::{Duration, SystemTime};
 
 use rustix::process::geteuid;
 use tempfile::TempDir;
+use tokio::process::{Child, Command};
 
 use crate::error::RuntimeError;
 use crate::failure::{Failure, cannot, failed};
@@ -22,6 +24,8 @@ pub struct TemporaryFolder {
     folder: TempDir,
     /// The lock that marks it as in use.
     _held: File,
+    /// The process that removes it if this one is killed.
+    _remover: Option<Child>,
 }
 
 impl TemporaryFolder {
@@ -40,10 +44,20 @@ impl TemporaryFolder {
         let made = tempfile::Builder::new().prefix(PREFIX).tempdir_in(place).and_then(|folder| {
             let held = File::open(folder.path())?;
             held.lock()?;
-            Ok(Self { folder, _held: held })
+            Ok(Self { folder, _held: held, _remover: None })
         });
         let place = place.to_owned();
         made.map_err(|error| failed(RuntimeError::NoTemporaryFolder { place, error }))
+    }
+
+    /// Also removes the directory at once if this process is killed. A shell in its own process group waits for the
+    /// kernel to close its input. If there is no shell, the next command removes the directory.
+    #[must_use]
+    pub fn removed_after_kill(self) -> Self {
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", r#"read -r line; exec rm -rf -- "$0""#]).arg(self.path());
+        shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
+        Self { _remover: shell.spawn().ok(), ..self }
     }
 
     /// Returns its path.

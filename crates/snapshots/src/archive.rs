@@ -12,7 +12,7 @@ use flate2::read::GzDecoder;
 use serde::Deserialize;
 use vaultyard_keys::text::hex;
 
-pub use isolate::{isolate, without_audit_devices};
+pub use isolate::{isolate, isolate_verified, without_audit_devices};
 
 /// The members whose checksums must be in [`SUMS`].
 const META: &str = "meta.json";

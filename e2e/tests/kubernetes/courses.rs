@@ -7,7 +7,7 @@ use std::time::Instant;
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 
 use crate::changes::volumes;
-use crate::{drift, first_run, holds, keys, kills, neighbours, permissions, pods, recovery, safety};
+use crate::{drift, first_run, holds, keys, kills, neighbours, operations, permissions, pods, recovery, safety};
 
 /// Runs one scenario and prints its name and duration.
 #[track_caller]
@@ -38,6 +38,7 @@ fn scenarios_with_a_single_server() {
     );
     goes_through(&cluster, safety::a_field_that_was_added_with_kubectl_is_removed);
     goes_through(&cluster, safety::a_deleted_login_is_named_and_repaired);
+    goes_through(&cluster, operations::a_deleted_secret_is_found_in_a_snapshot_and_restored);
     goes_through(&cluster, pods::an_audit_file_that_has_grown);
     goes_through(&cluster, volumes::a_volume_is_expanded_under_its_server);
     goes_through(&cluster, holds::a_pause_keeps_an_edit_and_a_seal_outlasts_the_pod);

@@ -114,12 +114,33 @@ fn a_root_token_is_generated_and_reported(cluster: &Kube) {
 
 /// Returns a server whose pod has a temporary server.
 fn throw_away(cluster: &Kube) -> Option<String> {
-    let mut all = (0..3).map(|ordinal| cluster.server(ordinal));
-    let stands = |server: &String| {
-        let volume = cluster.files_of(server, Container::Server).join("vaultyard/data");
-        volume.join("throw-away").exists() || volume.join("throw-away.json").exists()
-    };
-    all.find(stands)
+    (0..3).map(|ordinal| cluster.server(ordinal)).find(|it| has_temporary_server(cluster, it))
+}
+
+fn has_temporary_server(cluster: &Kube, server: &str) -> bool {
+    let volume = cluster.files_of(server, Container::Server).join("vaultyard/data");
+    volume.join("throw-away").exists() || volume.join("throw-away.json").exists()
+}
+
+/// Follows the runbook "A deleted secret" on a cluster with one server.
+pub(crate) fn a_deleted_secret_is_found_in_a_snapshot_and_restored(cluster: &Kube) {
+    let said = cluster.shell(&format!(
+        r#"vaultyard="vaultyard --namespace {name}"
+        eval "$($vaultyard env)"; $vaultyard login
+        bao secrets enable -path=deleted kv-v2 >&2
+        bao kv put deleted/shop/db password=hunter2 >&2
+        snapshot=$($vaultyard snapshot take)
+        bao secrets disable deleted >&2
+        $vaultyard snapshot open $snapshot -- bao kv list deleted/shop
+        $vaultyard snapshot restore $snapshot --path deleted/shop/db --yes {name}
+        bao kv get -field=password deleted/shop/db"#,
+        name = cluster.name()
+    ));
+    let said = said.done();
+    assert!(said.contains("----\ndb\n") && said.contains("create     deleted/shop/db\n"), "{said}");
+    assert!(said.trim().ends_with("0 skipped.\nhunter2"), "{said}");
+    let is_removed = || (!has_temporary_server(cluster, &cluster.server(0))).then_some(());
+    wait("the copy is removed", PROOF, is_removed);
 }
 
 #[track_caller]

@@ -11,6 +11,7 @@ mod checker;
 mod client_program;
 mod clock;
 mod crash;
+mod deleted_secret;
 mod delivery;
 mod disk;
 mod dns;

@@ -53,8 +53,6 @@ fn a_snapshot_is_stored_encrypted_and_a_modified_one_is_reported() {
     let home = cluster.stop();
     let taken = home.run(&["snapshot", "take"]);
     assert_eq!(taken.code, Some(1), "{taken:#?}");
-    let unproven = home.run(&["snapshot", "verify", "--restore", &name]);
-    assert_eq!(unproven.code, Some(1), "{unproven:#?}");
     let _ = home.run(&["snapshot", "verify", &name]).done();
     let missing = home.run(&["snapshot", "verify", "20200101T000000Z"]);
     assert_eq!(missing.code, Some(1), "{missing:#?}");

@@ -7,7 +7,7 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::server_pod::UNSEALER;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_target_kubernetes::kind::POD;
-use vaultyard_target_kubernetes::{Api, Reason, Reference};
+use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 /// Returns whether the container can run commands yet.
 pub(crate) async fn is_there(api: &Api, names: &Names, server: &str) -> Result<bool, Failure> {
@@ -30,17 +30,20 @@ pub async fn run(
 ) -> Result<Secret, Failure> {
     let pod = Reference::within(POD, names.namespace(), server);
     let command = [&["vaultyard", "controller"], words].concat();
-    let ran = api.run_in(&pod, UNSEALER, &command, given).await.map_err(|error| {
-        let may_not = matches!(error.reason, Reason::Forbidden { .. });
-        let failure = failed(error);
-        if may_not { failure.hint(RIGHT) } else { failure }
-    })?;
+    let ran = api.run_in(&pod, UNSEALER, &command, given).await.map_err(not_started)?;
     if ran.done {
         return Ok(ran.said);
     }
     let why = ran.complaint.trim();
     let why = why.strip_prefix("Error: ").unwrap_or(why);
     Err(Failure::text(Kind::Failed, format!("{server}: {why}")))
+}
+
+/// Converts the error of a command that did not start, with a hint if permissions are missing.
+pub(super) fn not_started(error: ApiError) -> Failure {
+    let may_not = matches!(error.reason, Reason::Forbidden { .. });
+    let failure = failed(error);
+    if may_not { failure.hint(RIGHT) } else { failure }
 }
 
 const RIGHT: &str = "this requires the permissions get and create on pods/exec in that namespace, which also allow reading the keys";

@@ -1,4 +1,4 @@
-//! Forwards a local port to the proxies of a cluster, through the API server.
+//! Forwards a local port to the proxies of a cluster or to one pod, through the API server.
 
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -19,12 +19,34 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 pub struct Forward {
     listener: TcpListener,
     address: SocketAddr,
-    to: (Api, Names),
+    to: Destination,
+}
+
+/// The target of a port forward.
+#[derive(Clone)]
+struct Destination {
+    api: Api,
+    names: Names,
+    /// One pod and its port, instead of any ready proxy.
+    pod: Option<(Reference, u16)>,
 }
 
 impl Forward {
     /// Checks that a proxy is reachable, then listens on a free port.
-    pub async fn open(to: (Api, Names)) -> Result<Self, Failure> {
+    pub async fn open((api, names): (Api, Names)) -> Result<Self, Failure> {
+        Self::listen(Destination { api, names, pod: None }).await
+    }
+
+    /// Like [`open`](Self::open), for a port of one of the cluster's pods.
+    pub(crate) async fn to_pod(
+        (api, names): (Api, Names),
+        pod: Reference,
+        port: u16,
+    ) -> Result<Self, Failure> {
+        Self::listen(Destination { api, names, pod: Some((pod, port)) }).await
+    }
+
+    async fn listen(to: Destination) -> Result<Self, Failure> {
         drop(connect(&to).await?);
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
             .await
@@ -38,7 +60,7 @@ impl Forward {
         self.address
     }
 
-    /// Forwards every connection to a proxy, until the future is dropped.
+    /// Forwards every connection, until the future is dropped.
     pub async fn run(&self) -> Failure {
         let mut carried = JoinSet::new();
         loop {
@@ -53,7 +75,7 @@ impl Forward {
     }
 }
 
-async fn carry(mut near: TcpStream, to: (Api, Names)) {
+async fn carry(mut near: TcpStream, to: Destination) {
     match connect(&to).await {
         Ok(mut far) => {
             // The client sees connection errors itself.
@@ -89,8 +111,11 @@ pub enum ForwardError {
     },
 }
 
-/// Connects to the first proxy that accepts.
-async fn connect((api, names): &(Api, Names)) -> Result<PodConnection, Failure> {
+/// Connects to the destination's pod, or else to the first proxy that accepts.
+async fn connect(Destination { api, names, pod }: &Destination) -> Result<PodConnection, Failure> {
+    if let Some((pod, port)) = pod {
+        return api.connect(pod, *port).await.map_err(failed);
+    }
     let mut last = None;
     for pod in ready_proxies(api, names).await? {
         match api.connect(&pod, API_PORT).await {

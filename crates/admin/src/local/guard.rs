@@ -61,7 +61,7 @@ mod tests {
     use vaultyard_runtime::progress::Progress;
 
     use super::*;
-    use crate::{ApplyRequest, ClusterAdmin, DestroyOptions};
+    use crate::{ApplyRequest, ClusterAdmin, DestroyOptions, SnapshotAdmin};
 
     #[tokio::test]
     async fn a_user_changes_a_protected_environment_only_during_a_maintenance() {
@@ -72,6 +72,7 @@ mod tests {
         let document = vaultyard_daemon::document::built_in().unwrap();
         let request = ApplyRequest::new(document, Default::default(), Duration::ZERO);
         let progress = &Progress::quiet();
+        let snapshots = SnapshotAdmin::Local(Local::new(user.state.clone(), Caller::User));
         for until in ["", "2020-01-01T00:00:00Z"] {
             protect(until);
             for result in [
@@ -79,6 +80,8 @@ mod tests {
                 user.destroy(DestroyOptions::default(), progress).await,
                 user.finish_rollback(Duration::ZERO, progress).await,
                 user.plan_restore("20200101T000000Z", progress).await.map(drop),
+                snapshots.open("20200101T000000Z", progress).await.map(drop),
+                snapshots.plan_secret_restore("20200101T000000Z", "a", progress).await.map(drop),
             ] {
                 assert_eq!(result.unwrap_err().kind(), Kind::Refused);
             }

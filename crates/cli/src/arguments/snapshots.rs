@@ -1,5 +1,6 @@
 //! The arguments of `vaultyard snapshot`.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
@@ -17,16 +18,40 @@ Restoring it requires this cluster's unseal keys, so back up both.")]
     Take,
     /// List the snapshots, oldest first
     List(Output),
-    /// Replace all data in the cluster with a snapshot
+    /// Run a shell or command against a temporary copy of a snapshot
     #[command(after_help = "\
-Everything written after the snapshot is lost. The cluster is unavailable for a few seconds.
+The copy runs on an isolated server, and is removed when the command exits. BAO_ADDR, BAO_CACERT, BAO_TOKEN and their VAULT_ \
+equivalents point to it, with an administrator's token that lasts an hour. The cluster is not changed. Secrets engines with \
+external credentials (databases, clouds) are empty in the copy. The exit code is the command's.
 
-Example:
-  vaultyard snapshot restore 20261129T225620Z")]
+Examples:
+  vaultyard snapshot open 20261129T225620Z
+  vaultyard snapshot open 20261129T225620Z -- bao kv list secret/shop")]
+    Open {
+        /// The snapshot name, as `snapshot list` shows it
+        name: String,
+        /// The command and its arguments [default: $SHELL]
+        #[arg(last = true)]
+        command: Vec<OsString>,
+    },
+    /// Replace all data in the cluster with a snapshot, or restore some KV secrets
+    #[command(after_help = "\
+Without --path, everything written after the snapshot is lost, and the cluster is unavailable for a few seconds.
+
+With --path, only the KV secrets at that path are written, and a deleted KV mount is enabled again. Nothing is deleted. The \
+plan lists paths, never values. If the command is interrupted, run it again.
+
+Examples:
+  vaultyard snapshot restore 20261129T225620Z
+  vaultyard snapshot restore 20261129T225620Z --path secret/shop/database
+  vaultyard snapshot restore 20261129T225620Z --path secret/shop/")]
     Restore {
         /// The snapshot name, as `snapshot list` shows it
         name: String,
-        /// Skip both confirmation prompts by giving the cluster's name
+        /// Restore only this KV secret, directory or mount; a trailing slash selects the directory if a secret has the same name
+        #[arg(long)]
+        path: Option<String>,
+        /// Skip the confirmation prompts by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,
     },
@@ -54,9 +79,8 @@ Example:
     /// Decrypt a snapshot and verify its checksums
     #[command(after_help = "\
 --restore also restores the snapshot into a temporary server, unseals it with the cluster's keys, and logs in. The server runs \
-the snapshot's version on this machine, and the cluster's current version on Kubernetes. --restore is refused if the cluster has \
-secrets engines with external credentials (databases, clouds): the temporary server would revoke the leases that have expired \
-since the snapshot.")]
+the snapshot's version on this machine, and the cluster's current version on Kubernetes. The server is isolated, and secrets engines with \
+external credentials (databases, clouds) are empty in it, so that it cannot revoke or rotate them.")]
     Verify {
         /// The snapshot name, as `snapshot list` shows it [default: the newest]
         name: Option<String>,

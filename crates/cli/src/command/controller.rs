@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use vaultyard_controllers::{
-    certificates, cluster, images, key_commands, key_store, prepare, prover, proxy, reads,
+    certificates, cluster, images, key_commands, key_store, open_snapshot, prepare, prover, proxy, reads,
     receiving, server_metrics, unsealer,
 };
 use vaultyard_runtime::failure::{Failure, cannot};
@@ -26,6 +26,7 @@ pub(super) fn run(verbose: u8, controller: Controller) -> Result<ExitCode, Failu
         Controller::Adopt => wait(key_store::adopt()),
         Controller::RepairLogin => wait(key_commands::repair_login()),
         Controller::ReceiveSnapshot { bytes } => wait(receiving::receive(bytes)),
+        Controller::OpenSnapshot { name } => wait(open_snapshot::run(&name)),
         Controller::Reads => reads::print(),
         Controller::Metrics => wait(server_metrics::print()),
         Controller::Prover => wait(prover::run()),

@@ -109,7 +109,7 @@ async fn around(
 
 /// Waits for the command and forwards stop signals to it, except Ctrl-C on a terminal, which it has already received.
 /// A second signal kills it.
-async fn wait(child: &mut Child, stops: &mut Stops) -> Result<ExitStatus, Failure> {
+pub(super) async fn wait(child: &mut Child, stops: &mut Stops) -> Result<ExitStatus, Failure> {
     let mut asked = false;
     loop {
         let stop = tokio::select! {
@@ -132,14 +132,14 @@ async fn wait(child: &mut Child, stops: &mut Stops) -> Result<ExitStatus, Failur
     }
 }
 
-fn exit_code(status: ExitStatus) -> ExitCode {
+pub(super) fn exit_code(status: ExitStatus) -> ExitCode {
     let by_signal = || status.signal().map(|signal| BY_SIGNAL + signal);
     let code = status.code().or_else(by_signal).and_then(|code| u8::try_from(code).ok());
     ExitCode::from(code.unwrap_or(1))
 }
 
 /// Resolves the command's executable, so that a missing one is reported before a cluster is created.
-fn find(command: &OsStr, search_path: &OsStr) -> Result<PathBuf, Failure> {
+pub(super) fn find(command: &OsStr, search_path: &OsStr) -> Result<PathBuf, Failure> {
     let named = Path::new(command);
     let mut candidates: Vec<PathBuf> = if named.components().count() > 1 {
         vec![named.to_owned()]
@@ -152,7 +152,7 @@ fn find(command: &OsStr, search_path: &OsStr) -> Result<PathBuf, Failure> {
     })
 }
 
-fn with_server_program(program: &Path) -> OsString {
+pub(super) fn with_server_program(program: &Path) -> OsString {
     let path = system::search_path();
     let folders = program.parent().map(Path::to_owned).into_iter();
     let all = std::env::split_paths(&path).chain(folders);

@@ -1,5 +1,6 @@
 //! `vaultyard snapshot`
 
+mod contents;
 mod import;
 mod kubernetes;
 mod take;
@@ -24,7 +25,11 @@ use crate::output::snapshots::{removes, show_all};
 
 pub(super) async fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode, Failure> {
     match (snapshot, common.target) {
-        (Snapshot::Restore { name, yes }, _) => restore(common, name, yes.as_deref()).await,
+        (Snapshot::Open { name, command }, _) => contents::open(common, name, command).await,
+        (Snapshot::Restore { name, path: Some(path), yes }, _) => {
+            contents::restore(common, name, path, yes.as_deref()).await
+        }
+        (Snapshot::Restore { name, path: None, yes }, _) => restore(common, name, yes.as_deref()).await,
         (Snapshot::Import(arguments), Local) => import::local(common, arguments).await,
         (Snapshot::Import(arguments), Kubernetes) => import::kubernetes(common, arguments).await,
         (Snapshot::Take, Local) => take::run(common).await,

@@ -1,21 +1,18 @@
 //! Restores a snapshot into an empty temporary server and unseals it.
 
-use std::fs::File;
-use std::io::BufReader;
 use std::time::{Duration, Instant};
 
 use vaultyard_keys::envelope::Keys;
 use vaultyard_model::Secret;
 use vaultyard_model::observed::State;
 use vaultyard_model::port::server::{KeyKind, Server};
-use vaultyard_snapshots::file::Unlocked;
 use vaultyard_vault::Client;
 
 use super::{AdminLogin, PAUSE, no_keys};
 use crate::error::RuntimeError;
 use crate::failure::{Failure, failed};
 use crate::progress::Progress;
-use crate::snapshots::{IN_PLACE, Pieces, pieces, until_forgotten};
+use crate::snapshots::{IN_PLACE, Pieces, until_forgotten};
 
 /// The timeout for the server to reach each state.
 const STATE: Duration = Duration::from_secs(60);
@@ -33,20 +30,6 @@ pub struct TemporaryServer<'a> {
 }
 
 impl TemporaryServer<'_> {
-    /// Restores the snapshot, logs in, and returns the number of secrets engines.
-    pub async fn test_restore(
-        &self,
-        keys: &[&Keys],
-        unlocked: Unlocked<BufReader<File>>,
-        progress: &Progress,
-    ) -> Result<usize, Failure> {
-        let opened = self.restore(keys, pieces(unlocked), progress).await?;
-        let token = self.admin_login.log_in(self.client, opened).await?;
-        let mounts = self.client.with_token(&token).mounts().await.map_err(failed)?;
-        progress.done("logged in as the administrator");
-        Ok(mounts.len())
-    }
-
     /// Initialises the server, restores the snapshot and unseals it. Returns the keys that match the data.
     pub async fn restore<'k>(
         &self,

@@ -9,6 +9,7 @@
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
+use std::path::Path;
 
 use flate2::Compression;
 use flate2::read::GzDecoder;
@@ -19,6 +20,8 @@ use super::{ArchiveError, META, STATE, SUMS, check, digest};
 
 /// The first byte of an entry: the Protocol Buffers tag of field 1 of `StorageEntry`, its key.
 const KEY: u8 = 0x0a;
+/// The keys of the audit tables (Vault and OpenBao, `vault/audit.go`, `coreAuditConfigPath`).
+const AUDIT_TABLES: [&str; 2] = ["core/audit", "core/local-audit"];
 
 /// Returns the archive without rate limit quotas, secret leases, and the data of secrets engines whose UUID is not in
 /// `engines`. The result has no sealed checksums, so it needs a forced restore, like another cluster's snapshot.
@@ -29,19 +32,33 @@ pub fn isolate(archive: File, engines: &BTreeSet<String>) -> Result<File, Archiv
     keep_only(archive, &|key| stays(key, engines))
 }
 
-/// Returns the same archive without its audit devices (Vault and OpenBao, `vault/audit.go`, `coreAuditConfigPath`). A
-/// server does not become active if it cannot open one of them, or if its configuration declares the same path.
+/// Like [`isolate`], for an archive that is already verified. It also removes the audit devices, which would write to
+/// the original's audit log. The result and one intermediate file are unnamed files in `scratch`.
+///
+/// # Errors
+/// Fails if the archive cannot be read or rewritten.
+pub fn isolate_verified(
+    archive: &File,
+    engines: &BTreeSet<String>,
+    scratch: &Path,
+) -> io::Result<File> {
+    let keep = |key: &str| !AUDIT_TABLES.contains(&key) && stays(key, engines);
+    rewrite(archive, &|key| keep(key) || is_upgrade_marker(key), scratch)
+}
+
+/// Returns the same archive without its audit devices. A server does not become active if it cannot open one of them,
+/// or if its configuration declares the same path.
 ///
 /// # Errors
 /// [`ArchiveError`] if the archive cannot be read or rewritten.
 pub fn without_audit_devices(archive: File) -> Result<File, ArchiveError> {
-    keep_only(archive, &|key| !["core/audit", "core/local-audit"].contains(&key))
+    keep_only(archive, &|key| !AUDIT_TABLES.contains(&key))
 }
 
 fn keep_only(mut archive: File, keep: &dyn Fn(&str) -> bool) -> Result<File, ArchiveError> {
     archive.rewind().map_err(ArchiveError::Damaged)?;
     check(BufReader::new(&archive))?;
-    rewrite(archive, keep).map_err(ArchiveError::Damaged)
+    rewrite(&archive, keep, &std::env::temp_dir()).map_err(ArchiveError::Damaged)
 }
 
 fn stays(key: &str, engines: &BTreeSet<String>) -> bool {
@@ -59,9 +76,17 @@ fn stays(key: &str, engines: &BTreeSet<String>) -> bool {
     engine.is_none_or(|uuid| engines.contains(uuid))
 }
 
-fn rewrite(mut archive: File, keep: &dyn Fn(&str) -> bool) -> io::Result<File> {
+/// Returns whether this is `logical/MOUNT/BACKEND/upgrading`. A KV version 2 engine without it starts to rewrite its
+/// storage in the background (OpenBao, `builtin/logical/kv/upgrade.go`), which could overlap with a second restore.
+fn is_upgrade_marker(key: &str) -> bool {
+    const UUID_LENGTH: usize = 36;
+    let last: Vec<_> = key.rsplit('/').take(4).collect();
+    matches!(last[..], ["upgrading", backend, _, "logical"] if backend.len() == UUID_LENGTH)
+}
+
+fn rewrite(mut archive: &File, keep: &dyn Fn(&str) -> bool, scratch: &Path) -> io::Result<File> {
     archive.rewind()?;
-    let (mut state, mut meta) = (tempfile::tempfile()?, serde_json::Map::new());
+    let (mut state, mut meta) = (tempfile::tempfile_in(scratch)?, serde_json::Map::new());
     for part in tar::Archive::new(GzDecoder::new(archive)).entries()? {
         let part = part?;
         if *part.path_bytes() == *META.as_bytes() {
@@ -76,7 +101,7 @@ fn rewrite(mut archive: File, keep: &dyn Fn(&str) -> bool) -> io::Result<File> {
     state.rewind()?;
     let sums = format!("{}  {META}\n{}  {STATE}\n", digest(meta.as_bytes())?, digest(&state)?);
     state.rewind()?;
-    let mut parts = tar::Builder::new(GzEncoder::new(tempfile::tempfile()?, Compression::fast()));
+    let mut parts = tar::Builder::new(GzEncoder::new(tempfile::tempfile_in(scratch)?, Compression::fast()));
     let mut append = |name: &str, size: u64, content: &mut dyn Read| {
         let mut header = tar::Header::new_gnu();
         header.set_size(size);
@@ -162,6 +187,13 @@ mod tests {
         })
         .unwrap();
         assert_eq!(left, state(&stay));
+    }
+
+    #[test]
+    fn only_the_upgrade_marker_of_a_kv_engine_is_recognised() {
+        let marker = "logical/m/14164527-00ab-8332-fb27-fb42a58c8f50/upgrading";
+        assert!(is_upgrade_marker(marker) && is_upgrade_marker(&format!("namespaces/n/{marker}")));
+        assert!(!is_upgrade_marker("logical/m/config/upgrading"));
     }
 
     proptest! {

@@ -74,6 +74,16 @@ impl Paths {
         self.volume().join("throw-away.json")
     }
 
+    /// The network restrictions of the temporary server, if it has any.
+    pub fn throw_away_isolation(&self) -> PathBuf {
+        self.volume().join("throw-away.isolation")
+    }
+
+    /// The directory that a process locks for as long as it needs the temporary server.
+    pub fn throw_away_lock(&self) -> PathBuf {
+        self.run()
+    }
+
     /// The temporary server's directory.
     pub fn throw_away_folder(&self) -> PathBuf {
         self.volume().join("throw-away")

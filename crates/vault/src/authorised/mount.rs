@@ -63,30 +63,46 @@ impl Authorised<'_> {
     /// # Errors
     /// [`Unseen`] if the mounts of any namespace cannot be listed.
     pub async fn every_mount(&self) -> Result<Vec<Mount>, Unseen> {
-        let unseen = |namespace: &str| {
-            let namespace = namespace.to_owned();
-            move |error| Unseen { namespace, error }
-        };
-        let mut all = Vec::new();
+        let (all, unseen) = self.visible_mounts().await?;
+        unseen.into_iter().next().map_or(Ok(all), Err)
+    }
+
+    /// Returns the mounts of all namespaces that can be listed, and an error for each other namespace.
+    ///
+    /// # Errors
+    /// [`Unseen`] if the mounts of the root namespace cannot be listed.
+    pub async fn visible_mounts(&self) -> Result<(Vec<Mount>, Vec<Unseen>), Unseen> {
+        let (mut all, mut unseen) = (Vec::new(), Vec::new());
         let mut namespaces = vec![String::new()];
         while let Some(namespace) = namespaces.pop() {
-            namespaces.extend(self.namespaces(&namespace).await.map_err(unseen(&namespace))?);
-            for (purpose, path) in [(Purpose::Login, "auth"), (Purpose::Secrets, "mounts")] {
-                let call = Call::get(format!("{namespace}sys/{path}"));
-                let answer = self.ask(call).await.map_err(unseen(&namespace))?;
-                let mounts: BTreeMap<String, MountInfo> =
-                    answer.data().map_err(unseen(&namespace))?;
-                all.extend(mounts.into_iter().map(|(path, seen)| Mount {
-                    namespace: namespace.clone(),
-                    path: path.trim_end_matches('/').to_owned(),
-                    purpose,
-                    kind: seen.r#type,
-                    version: seen.plugin_version,
-                    running_version: seen.running_plugin_version,
-                    running_checksum: seen.running_sha256,
-                    uuid: seen.uuid,
-                }));
+            let listed = async {
+                namespaces.extend(self.namespaces(&namespace).await?);
+                self.mounts_in(&namespace).await
+            };
+            match listed.await {
+                Ok(mounts) => all.extend(mounts),
+                Err(error) if namespace.is_empty() => return Err(Unseen { namespace, error }),
+                Err(error) => unseen.push(Unseen { namespace, error }),
             }
+        }
+        Ok((all, unseen))
+    }
+
+    async fn mounts_in(&self, namespace: &str) -> Result<Vec<Mount>, CallError> {
+        let mut all = Vec::new();
+        for (purpose, path) in [(Purpose::Login, "auth"), (Purpose::Secrets, "mounts")] {
+            let mounts: BTreeMap<String, MountInfo> =
+                self.ask(Call::get(format!("{namespace}sys/{path}"))).await?.data()?;
+            all.extend(mounts.into_iter().map(|(path, seen)| Mount {
+                namespace: namespace.to_owned(),
+                path: path.trim_end_matches('/').to_owned(),
+                purpose,
+                kind: seen.r#type,
+                version: seen.plugin_version,
+                running_version: seen.running_plugin_version,
+                running_checksum: seen.running_sha256,
+                uuid: seen.uuid,
+            }));
         }
         Ok(all)
     }
@@ -111,16 +127,6 @@ impl Authorised<'_> {
     /// [`CallError`] if the request fails or the server rejects it.
     pub async fn mounts(&self) -> Result<BTreeSet<String>, CallError> {
         self.paths("sys/mounts").await
-    }
-
-    /// Returns the types of all secrets engines: `kv`, `database` and so on.
-    ///
-    /// # Errors
-    /// [`CallError`] if the request fails or the server rejects it.
-    pub async fn mount_kinds(&self) -> Result<BTreeSet<String>, CallError> {
-        let data: serde_json::Map<String, Value> =
-            self.ask(Call::get("sys/mounts")).await?.data()?;
-        Ok(data.values().filter_map(|mount| mount["type"].as_str().map(str::to_owned)).collect())
     }
 
     /// Returns the paths of all auth methods, without the trailing slash.

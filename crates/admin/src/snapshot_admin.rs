@@ -1,0 +1,131 @@
+//! The operations on the contents of a snapshot: opening a copy of it, and restoring single secrets.
+
+use std::path::PathBuf;
+
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
+use vaultyard_daemon::restore_test::SnapshotUser;
+use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::identities;
+use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::restore_test::SnapshotAccess;
+use vaultyard_vault::{Client, Login};
+
+use crate::kubernetes::{self, Kubernetes};
+use crate::local::Local;
+use crate::secret_restore::{self, KvClient};
+use crate::{Result, SecretRestorePlan};
+
+/// An isolated, temporary copy of a snapshot. It is removed when it is closed or dropped, or this process exits.
+pub struct OpenSnapshot {
+    /// The cluster's name.
+    pub cluster: String,
+    /// The address and credentials of the copy.
+    pub access: SnapshotAccess,
+    /// The server binary, if it is on this machine. It is also the client.
+    pub program: Option<PathBuf>,
+    close: oneshot::Sender<()>,
+    task: JoinHandle<Result<()>>,
+}
+
+impl OpenSnapshot {
+    /// Spawns the task that runs the copy, and waits until that is ready.
+    pub(crate) async fn start<F: Future<Output = Result<()>> + Send + 'static>(
+        cluster: String,
+        run: impl FnOnce(SnapshotUser) -> F,
+    ) -> Result<Self> {
+        let ((opened, ready), (close, closed)) = (oneshot::channel(), oneshot::channel());
+        let task = tokio::spawn(run(SnapshotUser { opened, closed }));
+        let Ok((access, program)) = ready.await else {
+            task.await.map_err(failed)??;
+            return Err(Failure::text(Kind::Failed, "the temporary server stopped"));
+        };
+        Ok(Self { cluster, access, program, close, task })
+    }
+
+    /// Removes the copy. Fails if it had stopped earlier.
+    pub async fn close(self) -> Result<()> {
+        drop(self.close);
+        self.task.await.map_err(failed)?
+    }
+}
+
+/// The snapshots of a cluster. In a protected environment, every operation requires a maintenance.
+pub enum SnapshotAdmin {
+    /// A cluster on this machine.
+    Local(Local),
+    /// A cluster on Kubernetes.
+    Kubernetes(Box<Kubernetes>),
+}
+
+impl SnapshotAdmin {
+    /// Starts an isolated copy of a snapshot.
+    pub async fn open(&self, name: &str, progress: &Progress) -> Result<OpenSnapshot> {
+        self.guard().await?;
+        let snapshot = match self {
+            Self::Local(local) => local.open_snapshot(name, progress).await?,
+            Self::Kubernetes(at) => {
+                kubernetes::open_snapshot::open(at.cluster().await?, name, progress).await?
+            }
+        };
+        snapshot.access.copy.omissions.iter().for_each(|note| progress.done(note));
+        Ok(snapshot)
+    }
+
+    /// Compares the KV secrets at `path` in a snapshot with those in the cluster.
+    pub async fn plan_secret_restore(
+        &self,
+        name: &str,
+        path: &str,
+        progress: &Progress,
+    ) -> Result<SecretRestorePlan> {
+        let snapshot = self.open(name, progress).await?;
+        let plan = self.with_cluster(async |live| {
+            let SnapshotAccess { address, roots, copy, .. } = &snapshot.access;
+            let tls = identities::anonymous(roots)?;
+            let client = identities::client((*address).into(), address.ip().into(), &tls);
+            let source = KvClient::new(&client, &copy.token, "the snapshot");
+            secret_restore::plan(&snapshot, path, (&source, live), progress).await
+        });
+        let plan = plan.await;
+        snapshot.close().await?;
+        plan
+    }
+
+    /// Applies a plan of [`plan_secret_restore`](Self::plan_secret_restore).
+    pub async fn restore_secrets(
+        &self,
+        plan: &SecretRestorePlan,
+        progress: &Progress,
+    ) -> Result<()> {
+        self.guard().await?;
+        self.with_cluster(async |live| secret_restore::apply(plan, live, progress).await).await
+    }
+
+    async fn guard(&self) -> Result<()> {
+        match self {
+            Self::Local(local) => local.guard(),
+            Self::Kubernetes(at) => {
+                let cluster = at.cluster().await?;
+                kubernetes::protection::by_hand(&cluster.api, &cluster.names).await
+            }
+        }
+    }
+
+    /// Runs `work` as the cluster's administrator, and revokes the login afterwards.
+    async fn with_cluster<T>(&self, work: impl AsyncFnOnce(&KvClient) -> Result<T>) -> Result<T> {
+        let run = async |client: &Client, login: Login| {
+            let live = KvClient::new(client, &login.token, "the cluster");
+            client.with_token(&login.token).revoke_after(work(&live)).await
+        };
+        match self {
+            Self::Local(local) => {
+                let leader = local.log_in_to_leader().await?;
+                run(&leader.client, leader.login).await
+            }
+            Self::Kubernetes(at) => {
+                kubernetes::login::as_administrator(at.cluster().await?, run).await?
+            }
+        }
+    }
+}
