@@ -52,7 +52,7 @@ pub use rollback::Declared;
 pub use saved_plan::SavedPlan;
 pub use secret_restore::SecretRestorePlan;
 pub use servers::refuse_unknown_server;
-pub use snapshot_admin::{OpenSnapshot, SnapshotAdmin};
+pub use snapshot_admin::{OpenSnapshot, SnapshotAdmin, SnapshotSession};
 pub use table::table;
 
 /// The result of an operation.

@@ -9,6 +9,7 @@ pub mod replace;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -77,7 +78,14 @@ struct Journal {
 #[serde(rename_all = "camelCase")]
 enum Unfinished {
     Recover,
-    Compact(Compaction),
+    Compact(#[serde(with = "StoredCompaction")] Compaction),
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Compaction")]
+struct StoredCompaction {
+    trimmed: BTreeSet<String>,
+    wiped: BTreeSet<String>,
 }
 
 impl Unfinished {
@@ -120,8 +128,16 @@ async fn step(
     server: &str,
     progress: &Progress,
 ) -> Result<()> {
-    faults::around(&*faults::hook(), "repair", step.name(), admin.perform(step, server, progress))
-        .await
+    let performed = admin.perform(step, server, progress);
+    faults::around(&*faults::hook(), "repair", step.name(), performed).await.map_err(|failure| {
+        match (failure.what_to_do(), step, failure.kind()) {
+            (Some(_), ..) => failure,
+            (None, RepairStep::Copy, Kind::Failed) => failure.hint(
+                "no data was changed; if the disk is full, free up space or pass --without-copy",
+            ),
+            _ => failure.hint("check `vaultyard status`; it is safe to run the command again"),
+        }
+    })
 }
 
 async fn next_status(admin: &dyn ServerAdmin) -> Result<Status> {

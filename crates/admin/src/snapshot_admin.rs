@@ -1,11 +1,11 @@
 //! The operations on the contents of a snapshot: opening a copy of it, and restoring single secrets.
 
 use std::path::PathBuf;
+use std::pin::Pin;
 
 use tokio::sync::oneshot;
-use tokio::task::JoinHandle;
 use vaultyard_daemon::restore_test::SnapshotUser;
-use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::SnapshotAccess;
@@ -16,7 +16,7 @@ use crate::local::Local;
 use crate::secret_restore::{self, KvClient};
 use crate::{Result, SecretRestorePlan};
 
-/// An isolated, temporary copy of a snapshot. It is removed when it is closed or dropped, or this process exits.
+/// An isolated, temporary copy of a snapshot.
 pub struct OpenSnapshot {
     /// The cluster's name.
     pub cluster: String,
@@ -24,29 +24,47 @@ pub struct OpenSnapshot {
     pub access: SnapshotAccess,
     /// The server binary, if it is on this machine. It is also the client.
     pub program: Option<PathBuf>,
-    close: oneshot::Sender<()>,
-    task: JoinHandle<Result<()>>,
 }
 
-impl OpenSnapshot {
-    /// Spawns the task that runs the copy, and waits until that is ready.
-    pub(crate) async fn start<F: Future<Output = Result<()>> + Send + 'static>(
+/// Keeps an [`OpenSnapshot`] running. The copy is removed when this is used or dropped, or this process exits.
+pub struct SnapshotSession {
+    snapshot: OpenSnapshot,
+    close: oneshot::Sender<()>,
+    task: Pin<Box<dyn Future<Output = Result<()>>>>,
+}
+
+impl SnapshotSession {
+    /// Runs the copy until it is ready.
+    pub(crate) async fn start<F: Future<Output = Result<()>> + 'static>(
         cluster: String,
         run: impl FnOnce(SnapshotUser) -> F,
     ) -> Result<Self> {
         let ((opened, ready), (close, closed)) = (oneshot::channel(), oneshot::channel());
-        let task = tokio::spawn(run(SnapshotUser { opened, closed }));
-        let Ok((access, program)) = ready.await else {
-            task.await.map_err(failed)??;
-            return Err(Failure::text(Kind::Failed, "the temporary server stopped"));
+        let mut task = Box::pin(run(SnapshotUser { opened, closed }));
+        let (access, program) = tokio::select! {
+            Ok(opened) = ready => opened,
+            ended = &mut task => {
+                ended?;
+                return Err(Failure::text(Kind::Failed, "the temporary server stopped"));
+            }
         };
-        Ok(Self { cluster, access, program, close, task })
+        Ok(Self { snapshot: OpenSnapshot { cluster, access, program }, close, task })
     }
 
-    /// Removes the copy. Fails if it had stopped earlier.
-    pub async fn close(self) -> Result<()> {
-        drop(self.close);
-        self.task.await.map_err(failed)?
+    /// Returns the copy.
+    pub fn snapshot(&self) -> &OpenSnapshot {
+        &self.snapshot
+    }
+
+    /// Runs `work`, and then removes the copy. Fails if the copy stopped earlier.
+    pub async fn run<T>(self, work: impl AsyncFnOnce(&OpenSnapshot) -> Result<T>) -> Result<T> {
+        let Self { snapshot, close, task } = self;
+        let work = async {
+            let _close = close;
+            work(&snapshot).await
+        };
+        let (result, removed) = tokio::join!(work, task);
+        removed.and(result)
     }
 }
 
@@ -60,16 +78,16 @@ pub enum SnapshotAdmin {
 
 impl SnapshotAdmin {
     /// Starts an isolated copy of a snapshot.
-    pub async fn open(&self, name: &str, progress: &Progress) -> Result<OpenSnapshot> {
+    pub async fn open(&self, name: &str, progress: &Progress) -> Result<SnapshotSession> {
         self.guard().await?;
-        let snapshot = match self {
+        let session = match self {
             Self::Local(local) => local.open_snapshot(name, progress).await?,
             Self::Kubernetes(at) => {
                 kubernetes::open_snapshot::open(at.cluster().await?, name, progress).await?
             }
         };
-        snapshot.access.copy.omissions.iter().for_each(|note| progress.done(note));
-        Ok(snapshot)
+        session.snapshot.access.copy.omissions.iter().for_each(|note| progress.done(note));
+        Ok(session)
     }
 
     /// Compares the KV secrets at `path` in a snapshot with those in the cluster.
@@ -79,17 +97,17 @@ impl SnapshotAdmin {
         path: &str,
         progress: &Progress,
     ) -> Result<SecretRestorePlan> {
-        let snapshot = self.open(name, progress).await?;
-        let plan = self.with_cluster(async |live| {
+        let plan = async |snapshot: &OpenSnapshot| {
             let SnapshotAccess { address, roots, copy, .. } = &snapshot.access;
             let tls = identities::anonymous(roots)?;
             let client = identities::client((*address).into(), address.ip().into(), &tls);
             let source = KvClient::new(&client, &copy.token, "the snapshot");
-            secret_restore::plan(&snapshot, path, (&source, live), progress).await
-        });
-        let plan = plan.await;
-        snapshot.close().await?;
-        plan
+            self.with_cluster(async |live| {
+                secret_restore::plan(snapshot, path, (&source, live), progress).await
+            })
+            .await
+        };
+        self.open(name, progress).await?.run(plan).await
     }
 
     /// Applies a plan of [`plan_secret_restore`](Self::plan_secret_restore).

@@ -41,7 +41,20 @@ pub struct Repair {
     /// The server to act on.
     pub server: String,
     /// The step to perform.
+    #[serde(with = "Step")]
     pub step: RepairStep,
+}
+
+/// The serialised form of [`RepairStep`].
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "RepairStep", rename_all = "kebab-case")]
+enum Step {
+    Copy,
+    Fence,
+    Promote,
+    TrimLog,
+    Wipe,
+    HandOver,
 }
 
 /// The Vaultyard instance that runs a cluster.

@@ -397,6 +397,7 @@ mod tests {
             waiting: Some(waiting),
             begun: true,
             found: None,
+            storage: None,
         };
         let mut reconcilers = Reports::default();
         reconcilers.add(&UNSEALER, None, report);

@@ -282,6 +282,7 @@ fn for_controller_error(error: &ControllerError) -> Option<&'static str> {
         E::OlderProgram { .. } => "an older version cannot read data written by a newer one",
         E::NoRoom { .. } => "free up space on the server's volume",
         E::ThrowAwayServerStays(_) => "run `kubectl logs POD -c prover` to see why",
+        E::ThrowAwayServerInUse => "try again when it has finished",
         E::NoProviderFile { .. }
         | E::Stranger { .. }
         | E::Unreadable { .. }

@@ -112,7 +112,7 @@ pub enum ControllerError {
     NoThrowAwayServer(String),
     /// Another process uses the pod's only temporary server.
     #[error(
-        "cannot start a temporary server: a restore test or `vaultyard snapshot open` is using this pod's; try again when it has finished"
+        "cannot start a temporary server: a restore test or `vaultyard snapshot open` is using this pod's"
     )]
     ThrowAwayServerInUse,
     /// A temporary server was not cleaned up in time.

@@ -97,7 +97,8 @@ impl ThrowAwayServer {
         let [api, raft] = free_addresses().map_err(cannot("listen on", "127.0.0.1"))?;
         if let (None, Some(isolation)) = (successor, NetworkIsolation::for_cluster(&self.cluster)) {
             let (file, text) = (self.paths.throw_away_isolation(), serde_json::to_vec(&isolation));
-            durable::replace(&file, &text.map_err(failed)?, MODE).map_err(cannot("write", &file))?;
+            durable::replace(&file, &text.map_err(failed)?, MODE)
+                .map_err(cannot("write", &file))?;
         }
         let text = throw_away(&self.cluster, successor, &self.places(), api, raft);
         durable::replace(&self.paths.throw_away(), text.as_bytes(), MODE)

@@ -18,7 +18,8 @@ pub(crate) async fn spawner(
         return Ok(spawner);
     }
     let open = seal_ports(cluster).into_iter().chain(REHEARSAL_PORTS).collect();
-    let (spawner, closed) = spawner.isolated(open).await.map_err(cannot("isolate", "the servers"))?;
+    let (spawner, closed) =
+        spawner.isolated(open).await.map_err(cannot("isolate", "the servers"))?;
     progress.done(match closed {
         Closed::TcpAndUdp => "the servers are isolated",
         Closed::Tcp => "the servers are isolated, except for UDP, which requires Linux 7.2",

@@ -6,17 +6,15 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
 use crate::repair::RepairStep;
 
 /// The progress of a compaction.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Compaction {
     /// The servers whose log no longer starts at index 1.
-    trimmed: BTreeSet<String>,
+    pub trimmed: BTreeSet<String>,
     /// The servers that were rebuilt.
-    wiped: BTreeSet<String>,
+    pub wiped: BTreeSet<String>,
 }
 
 impl Compaction {

@@ -3,7 +3,6 @@
 //! A command chooses the steps from a status that may be out of date by the time it is confirmed. The process that
 //! manages the server therefore checks each step again, against a fresh observation.
 
-use serde::{Deserialize, Serialize};
 use vaultyard_model::observed::{Observed, ServerSeen, State};
 use vaultyard_model::{ServerName, Version};
 
@@ -11,8 +10,7 @@ use crate::health_issue::{self, HealthIssue};
 use crate::shutdown::{HandOver, hand_over};
 
 /// A repeatable step on one server.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RepairStep {
     /// Copy the data of a survivor.
     Copy,

@@ -38,8 +38,7 @@ pub async fn admit(
             }
             Err(why) => {
                 let what = format!("cannot perform the step {} on {server}: {why}", step.name());
-                return Err(Failure::text(Kind::Refused, what)
-                    .hint("check `vaultyard status`; it is safe to run the command again"));
+                return Err(Failure::text(Kind::Refused, what));
             }
         }
     }

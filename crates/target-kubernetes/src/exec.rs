@@ -51,7 +51,8 @@ impl Api {
         command: &[&str],
     ) -> Result<RemoteCommand, ApiError> {
         let (act, mut process) = self.attach(pod, container, command, true).await?;
-        let (Some(to), Some(out), Some(err)) = (process.stdin(), process.stdout(), process.stderr())
+        let (Some(to), Some(out), Some(err)) =
+            (process.stdin(), process.stdout(), process.stderr())
         else {
             let reason = Reason::Strange { what: "a stream is missing".to_owned() };
             return Err(ApiError { act, reason });

@@ -7,7 +7,10 @@ use std::time::Instant;
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 
 use crate::changes::volumes;
-use crate::{drift, first_run, holds, keys, kills, neighbours, operations, permissions, pods, recovery, safety};
+use crate::{
+    drift, first_run, holds, keys, kills, neighbours, operations, permissions, pods, recovery,
+    safety,
+};
 
 /// Runs one scenario and prints its name and duration.
 #[track_caller]

@@ -141,7 +141,8 @@ fn a_version_change_is_rehearsed_and_approved_and_production_accepts_nothing_els
     production.declare(changed);
     let rekey = || production.vaultyard(&["keys", "rekey", "--yes", name]);
     let open = production.vaultyard(&["snapshot", "open", "20200101T000000Z", "--", "true"]);
-    for refused in [production.up(&[]), rekey(), open, production.vaultyard(&["destroy", "--yes", name])]
+    for refused in
+        [production.up(&[]), rekey(), open, production.vaultyard(&["destroy", "--yes", name])]
     {
         assert!(refused.code == Some(5) && refused.stderr.contains("protected"), "{refused:#?}");
     }

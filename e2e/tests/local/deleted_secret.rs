@@ -86,8 +86,13 @@ fn secrets_are_restored_from_a_copy_that_revokes_no_credentials() {
         said
     };
     assert_eq!(restore("secret/shop", &["--yes", "vault"]).done(), PLAN);
-    let values = bao("for key in db changed same later; do bao kv get -field=password secret/shop/$key; echo; done");
-    assert_eq!(values.split_whitespace().collect::<Vec<_>>(), ["hunter2", "hunter2", "hunter2", "later"]);
+    let values = bao(
+        "for key in db changed same later; do bao kv get -field=password secret/shop/$key; echo; done",
+    );
+    assert_eq!(
+        values.split_whitespace().collect::<Vec<_>>(),
+        ["hunter2", "hunter2", "hunter2", "later"]
+    );
     let metadata = bao("bao kv metadata get -format=json secret/shop/db");
     assert!(metadata.contains(r#""owner": "ann""#) && metadata.contains(r#""max_versions": 3"#));
 

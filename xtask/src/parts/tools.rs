@@ -19,7 +19,10 @@ pub(crate) struct Tool {
 const PACKAGE_UPGRADE: (&str, &str) = ("e2e/local", "packages::a_package_is_upgraded");
 
 pub(crate) const TOOLS: [Tool; 12] = [
-    Tool { packages: &[POSTGRESQL], tests: &[("e2e/local", "settings::example::"), ("e2e/local", "deleted_secret::")] },
+    Tool {
+        packages: &[POSTGRESQL],
+        tests: &[("e2e/local", "settings::example::"), ("e2e/local", "deleted_secret::")],
+    },
     Tool {
         packages: &[CURL],
         tests: &[

@@ -20,7 +20,7 @@ use super::connect::ClusterHandle;
 use super::exec::not_started;
 use super::port_forward::Forward;
 use crate::endpoint::refuse_login_to_copy;
-use crate::{OpenSnapshot, Result};
+use crate::{Result, SnapshotSession};
 
 /// How long to wait for the command in the pod to exit. It also exits when the heartbeat stops.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -29,7 +29,7 @@ pub(crate) async fn open(
     cluster: &ClusterHandle,
     name: &str,
     progress: &Progress,
-) -> Result<OpenSnapshot> {
+) -> Result<SnapshotSession> {
     refuse_login_to_copy(&cluster.document().await?.cluster)?;
     let snapshot = cluster.snapshot(Some(name)).await?;
     // A snapshot is on the volume of the server that took it. Every server can read a bucket.
@@ -46,7 +46,7 @@ pub(crate) async fn open(
     let words = ["vaultyard", "controller", "open-snapshot", &snapshot.name];
     let command = cluster.api.start_in(&pod, UNSEALER, &words).await.map_err(not_started)?;
     let name = cluster.names.cluster().to_owned();
-    OpenSnapshot::start(name, |user| hold(cluster.clone(), pod, command, user)).await
+    SnapshotSession::start(name, |user| hold(cluster.clone(), pod, command, user)).await
 }
 
 /// Keeps the copy open and reachable until the user closes it.

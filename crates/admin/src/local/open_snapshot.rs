@@ -10,14 +10,14 @@ use vaultyard_runtime::snapshots::named;
 use super::Local;
 use crate::endpoint::refuse_login_to_copy;
 use crate::kubernetes::operations::unknown_snapshot;
-use crate::{OpenSnapshot, Result};
+use crate::{Result, SnapshotSession};
 
 impl Local {
     pub(crate) async fn open_snapshot(
         &self,
         name: &str,
         progress: &Progress,
-    ) -> Result<OpenSnapshot> {
+    ) -> Result<SnapshotSession> {
         let name = named(name)?;
         let (known, key_storage) = keys::open_from_state(self.state.as_deref()).await?;
         refuse_login_to_copy(&known.document.cluster)?;
@@ -27,7 +27,7 @@ impl Local {
         progress.waiting(format!("verifying the snapshot {name}"));
         let cluster = known.document.cluster.name.to_string();
         let run = |user| restore_test::open((known, key_storage), name, user, progress.clone());
-        OpenSnapshot::start(cluster, run).await
+        SnapshotSession::start(cluster, run).await
     }
 
     /// Logs in to the leader as the administrator.

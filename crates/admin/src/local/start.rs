@@ -142,7 +142,7 @@ impl Local {
             progress.say(format!("{messages}\nRunning in the background as process {pid}; `vaultyard{state} down` stops it."));
             return Ok(());
         }
-        if phase.is_some() {
+        if status.is_some() {
             self.refuse_sealed().map_err(|sealed| {
                 sealed.hint(format!(
                     "Vaultyard runs in the background as process {pid}, and starts the servers then"

@@ -1,6 +1,7 @@
 //! Shrinks the raft files, which never return free space, by rebuilding one server at a time from the leader.
 
-use vaultyard_api::Status;
+use vaultyard_api::{Server, Status};
+use vaultyard_model::bytes::Rounded;
 use vaultyard_plan::compaction::Compaction;
 use vaultyard_plan::repair::RepairStep;
 use vaultyard_runtime::failure::{Failure, Kind};
@@ -46,10 +47,23 @@ pub async fn plan(admin: &dyn ServerAdmin) -> Result<CompactionPlan> {
     let warning = format!(
         "This {verb} the cluster \"{}\". Each of its {count} servers in turn deletes its data and receives a compact \
          copy from the leader. The leader changes twice, while the proxies hold requests. No data is lost, but the \
-         cluster tolerates one failure fewer meanwhile.",
-        status.name
+         cluster tolerates one failure fewer meanwhile.{}",
+        status.name,
+        sizes(&status).map(|sizes| format!("\nStorage: {sizes}.")).unwrap_or_default()
     );
     Ok(CompactionPlan { cluster: status.name, warning, progress })
+}
+
+/// Describes the storage of the servers that have been measured.
+fn sizes(status: &Status) -> Option<String> {
+    let size = |server: &Server| {
+        let storage = server.storage?;
+        let (size, reclaimable) =
+            (Rounded(storage.size_bytes?), Rounded(storage.reclaimable_bytes?));
+        Some(format!("{} has {size}, of which {reclaimable} is reclaimable", server.name))
+    };
+    let sizes: Vec<_> = status.servers.iter().filter_map(size).collect();
+    (!sizes.is_empty()).then(|| sizes.join("; "))
 }
 
 fn is_healthy(status: &Status) -> bool {

@@ -116,7 +116,12 @@ pub(crate) struct KvClient {
 
 impl KvClient {
     pub(crate) fn new(client: &Client, token: &Secret, place: &'static str) -> Self {
-        Self { template: client.duplicate(), idle: RefCell::default(), token: token.duplicate(), place }
+        Self {
+            template: client.duplicate(),
+            idle: RefCell::default(),
+            token: token.duplicate(),
+            place,
+        }
     }
 
     /// Returns the secrets engines of all namespaces that are not sealed or locked.

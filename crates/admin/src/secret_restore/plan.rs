@@ -27,7 +27,9 @@ pub(super) enum PathError {
     Deleted(String),
     #[error("cannot restore the mount {mount}: the cluster now has {other} at an overlapping path")]
     Overlap { mount: String, other: String },
-    #[error("cannot restore into the namespace {0}: it is missing, sealed or locked in the cluster")]
+    #[error(
+        "cannot restore into the namespace {0}: it is missing, sealed or locked in the cluster"
+    )]
     NoNamespace(String),
 }
 
@@ -130,7 +132,12 @@ pub(super) struct SecretChange {
 
 impl SecretChange {
     /// Compares a secret in the snapshot with the current one. `is_versioned` describes the cluster's mount.
-    pub(super) fn new(key: String, wanted: KvSecret, current: KvSecret, is_versioned: bool) -> Self {
+    pub(super) fn new(
+        key: String,
+        wanted: KvSecret,
+        current: KvSecret,
+        is_versioned: bool,
+    ) -> Self {
         let (is_deleted, is_same) = (wanted.data.is_none(), wanted.has_data_of(&current));
         let metadata = wanted.metadata.filter(|_| is_versioned && !is_deleted);
         let metadata = metadata.and_then(|it| metadata_to_write(it, current.metadata.as_ref()));
@@ -155,7 +162,8 @@ impl SecretChange {
 /// Returns the request that restores the metadata, if it differs. An existing secret keeps its settings, because a
 /// lower `max_versions` would destroy versions.
 fn metadata_to_write(wanted: KvMetadata, current: Option<&KvMetadata>) -> Option<KvSettings> {
-    let mut request: KvSettings = customised(&wanted.fields).filter(|_| current.is_none()).collect();
+    let mut request: KvSettings =
+        customised(&wanted.fields).filter(|_| current.is_none()).collect();
     let custom = wanted.custom_metadata.unwrap_or_default();
     if custom != current.and_then(|it| it.custom_metadata.clone()).unwrap_or_default() {
         request.insert("custom_metadata".to_owned(), json!(custom));
@@ -198,7 +206,10 @@ impl SecretRestorePlan {
             }
             (_, false) => "Overwritten values are lost, because this mount has no versions.",
         };
-        format!("This writes the secrets of {} to the cluster \"{}\". {lost}", self.taken, self.cluster)
+        format!(
+            "This writes the secrets of {} to the cluster \"{}\". {lost}",
+            self.taken, self.cluster
+        )
     }
 
     fn count(&self, action: SecretAction) -> usize {
@@ -232,7 +243,10 @@ impl fmt::Display for SecretRestorePlan {
         }
         let [create, overwrite, unchanged, skip] =
             [Create, Overwrite, Unchanged, Skip].map(|it| self.count(it));
-        write!(f, "\n{create} to create, {overwrite} to overwrite, {unchanged} unchanged, {skip} skipped.")
+        write!(
+            f,
+            "\n{create} to create, {overwrite} to overwrite, {unchanged} unchanged, {skip} skipped."
+        )
     }
 }
 

@@ -83,7 +83,8 @@ fn only_a_value_that_differs_is_written_and_nothing_is_deleted() {
 #[test]
 fn a_missing_secret_gets_its_settings_and_an_existing_one_only_its_custom_metadata() {
     let fields = json!({"max_versions": 1, "cas_required": true, "custom_metadata": {"a": "b"}});
-    let request = |current| change(secret(Some("1"), fields.clone()), current).metadata.map(Value::from);
+    let request =
+        |current| change(secret(Some("1"), fields.clone()), current).metadata.map(Value::from);
     let all = json!({"max_versions": 1, "cas_required": true, "custom_metadata": {"a": "b"}, "metadata_cas": 0});
     assert_eq!(request(KvSecret::default()), Some(all));
     let custom = json!({"custom_metadata": {"a": "b"}, "metadata_cas": 2});

@@ -77,14 +77,13 @@ pub(super) async fn collect(location: &KubernetesLocation) -> Result<Vec<Entry>>
 
 /// Returns the status of the `VaultSettings` object, if there is one. Its spec can contain credentials in any field.
 async fn settings_status(ClusterHandle { api, names }: &ClusterHandle) -> Result<Option<Content>> {
-    let object =
-        Reference::within(kind::VAULT_SETTINGS, names.namespace(), names.cluster().as_str());
+    let object = Reference::within(kind::VAULT_SETTINGS, names.namespace(), names.cluster());
     Ok(api.get(&object).await.map_err(failed)?.map(|it| Content::json(&it["status"])))
 }
 
 /// Returns the files with the cluster's objects and events in a namespace, and its pods there.
 async fn objects(cluster: &ClusterHandle, namespace: &str) -> (Vec<Entry>, Vec<Value>) {
-    let (api, name) = (&cluster.api, cluster.names.cluster().as_str());
+    let (api, name) = (&cluster.api, cluster.names.cluster());
     let selector = format!("{INSTANCE}={name}");
     let ours = [("labelSelector", selector.as_str())];
     let list = |kind| in_time(api.list(kind, Some(namespace), &ours));

@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use vaultyard_controllers::{
-    certificates, cluster, images, key_commands, key_store, open_snapshot, prepare, prover, proxy, reads,
-    receiving, server_metrics, unsealer,
+    certificates, cluster, images, key_commands, key_store, open_snapshot, prepare, prover, proxy,
+    reads, receiving, server_metrics, unsealer,
 };
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::logging;

@@ -82,6 +82,7 @@ async fn around(
             return Err(Failure::text(Kind::Interrupted, "stopped before the cluster was ready"));
         }
         Outcome::Degraded(failure) => return Err(failure),
+        Outcome::QuorumLost(why) => return Err(Failure::text(Kind::NotInTime, why)),
         Outcome::Sealed(why) => return Err(Failure::text(Kind::Refused, why)),
     }
     progress.end();

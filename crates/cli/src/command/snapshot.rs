@@ -29,7 +29,9 @@ pub(super) async fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode
         (Snapshot::Restore { name, path: Some(path), yes }, _) => {
             contents::restore(common, name, path, yes.as_deref()).await
         }
-        (Snapshot::Restore { name, path: None, yes }, _) => restore(common, name, yes.as_deref()).await,
+        (Snapshot::Restore { name, path: None, yes }, _) => {
+            restore(common, name, yes.as_deref()).await
+        }
         (Snapshot::Import(arguments), Local) => import::local(common, arguments).await,
         (Snapshot::Import(arguments), Kubernetes) => import::kubernetes(common, arguments).await,
         (Snapshot::Take, Local) => take::run(common).await,

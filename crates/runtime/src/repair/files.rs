@@ -42,7 +42,6 @@ impl RaftFiles {
         let copied = tokio::task::spawn_blocking(work).await.map_err(io::Error::other).flatten();
         copied.map_err(|error| {
             Failure::text(Kind::Failed, format!("cannot copy the data of {}: {error}", self.server))
-                .hint("no data was changed; free up space, or pass --without-copy")
         })
     }
 

@@ -75,7 +75,8 @@ impl TemporaryServer<'_> {
         progress.waiting("restoring the data of the secrets engines");
         let (mounts, unseen) = administrator.visible_mounts().await.map_err(failed)?;
         let (engines, mut omissions) = engines_to_keep(mounts);
-        omissions.extend(unseen.iter().map(|it| format!("{it}; its engines are empty in the copy")));
+        omissions
+            .extend(unseen.iter().map(|it| format!("{it}; its engines are empty in the copy")));
         let (pieces, reading) = pieces_of_archive(isolate(archive, engines, scratch).await?);
         administrator.restore_of_other_keys(pieces).await.map_err(failed)?;
         reading.await.map_err(failed)?;

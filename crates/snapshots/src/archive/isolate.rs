@@ -101,7 +101,8 @@ fn rewrite(mut archive: &File, keep: &dyn Fn(&str) -> bool, scratch: &Path) -> i
     state.rewind()?;
     let sums = format!("{}  {META}\n{}  {STATE}\n", digest(meta.as_bytes())?, digest(&state)?);
     state.rewind()?;
-    let mut parts = tar::Builder::new(GzEncoder::new(tempfile::tempfile_in(scratch)?, Compression::fast()));
+    let mut parts =
+        tar::Builder::new(GzEncoder::new(tempfile::tempfile_in(scratch)?, Compression::fast()));
     let mut append = |name: &str, size: u64, content: &mut dyn Read| {
         let mut header = tar::Header::new_gnu();
         header.set_size(size);

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use http::Method;
 use rustix::process::Signal;
 use serde_json::json;
-use vaultyard_e2e::journal::{self, Pace};
-use vaultyard_e2e::{Access, Client, Cluster, Journal, SERVERS};
+use vaultyard_e2e::journal::{self, Journal, Pace};
+use vaultyard_e2e::{Access, Client, Cluster, SERVERS};
 
 use crate::bare::{self, Bare, COUNT};
 use crate::report::{Report, Row};

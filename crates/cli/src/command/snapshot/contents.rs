@@ -30,14 +30,18 @@ pub(super) async fn open(
     let shell = OsString::from(system::variable("SHELL").unwrap_or_else(|| "/bin/sh".to_owned()));
     let (program, arguments) = command.split_first().unwrap_or((&shell, &[]));
     let admin = admin(common);
-    let snapshot = with_progress(common, async |progress| admin.open(name, progress).await).await?;
+    let session = with_progress(common, async |progress| admin.open(name, progress).await).await?;
     if command.is_empty() {
-        let taken = snapshot.access.taken;
-        output::note(common, format!("This shell uses a copy of the data of {taken}. Exit it to remove the copy."))?;
+        let taken = session.snapshot().access.taken;
+        output::note(
+            common,
+            format!("This shell uses a copy of the data of {taken}. Exit it to remove the copy."),
+        )?;
     }
-    let status = run_against(&snapshot, name, program, arguments).await;
-    snapshot.close().await?;
-    status.map(run::exit_code)
+    session
+        .run(async |snapshot| run_against(snapshot, name, program, arguments).await)
+        .await
+        .map(run::exit_code)
 }
 
 async fn run_against(
@@ -49,7 +53,8 @@ async fn run_against(
     let (access, folder) = (&snapshot.access, TemporaryFolder::make()?.removed_after_kill());
     let roots = folder.path().join("ca.crt");
     std::fs::write(&roots, &access.roots).map_err(cannot("write", &roots))?;
-    let path = snapshot.program.as_deref().map_or_else(system::search_path, run::with_server_program);
+    let path =
+        snapshot.program.as_deref().map_or_else(system::search_path, run::with_server_program);
     let mut command = Command::new(run::find(program, &path)?);
     command.args(arguments).env("PATH", path).env("VAULTYARD_SNAPSHOT", name);
     command.envs(environment::on_this_machine(&access.address.ip().to_string()));
