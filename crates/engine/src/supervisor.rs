@@ -264,6 +264,8 @@ impl Supervisor {
     }
 
     async fn edit(&self, edit: Edit) -> Result<(), HostError> {
+        // An earlier exit, such as one for damaged storage, says nothing about the changed data.
+        self.last_end.send_replace(None);
         let edited = tokio::task::spawn_blocking(edit).await.map_err(io::Error::other).flatten();
         edited.map_err(|error| self.error("change the data of", &error.to_string()))
     }

@@ -18,7 +18,9 @@ pub fn show(status: &Status, now: Timestamp) -> String {
     );
     // `ProductionReady` already mentions the keys.
     let whole = status.conditions.iter().any(|condition| condition.kind == "ProductionReady");
-    let said = |condition: &&Condition| !(whole && condition.kind == "KeyBesideData");
+    let said = |condition: &&Condition| {
+        !(whole && condition.kind == "KeyBesideData") && condition.message != status.reason
+    };
     for condition in status.conditions.iter().filter(said).filter(|condition| is_news(condition)) {
         text.push_str(&format!("Note     {}\n", condition.message));
     }

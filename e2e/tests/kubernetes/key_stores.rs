@@ -120,7 +120,7 @@ fn a_bucket_and_a_key_of_google() {
     keys_move(&cluster, &google);
 }
 
-/// Recovers from losing all volumes and everything in both namespaces, including the CA.
+/// Follows the runbook "A region is lost": recovers from losing all volumes and everything in both namespaces, including the CA.
 pub(crate) fn only_keys_and_a_snapshot_are_left_in_a_bucket(auto_unseal: bool) {
     let google = Google::start(BRIDGE.into());
     let seal = if auto_unseal { "  seal: {static: {current: {id: a, file: /key}}}\n" } else { "" };
@@ -148,6 +148,7 @@ pub(crate) fn only_keys_and_a_snapshot_are_left_in_a_bucket(auto_unseal: bool) {
     let late = cluster.up_within("170s", &["--image", &image]);
     assert_eq!(late.code, Some(1), "{late:#?}");
     assert!(late.stderr.contains("has any data"), "{late:#?}");
+    let _ = cluster.vaultyard(&["keys", "adopt", "--yes", cluster.name()]).done();
     wait("the snapshot is told of", LISTED, || {
         let listed = cluster.vaultyard(&["snapshot", "list"]).stdout;
         listed.contains(&name).then_some(())

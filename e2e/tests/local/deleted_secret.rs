@@ -14,6 +14,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const SECRETS: &str = r#"set -e
     bao secrets enable -path=team/old -description=legacy -default-lease-ttl=1m kv
     echo '{"n":123456789012345678901234567890}' | bao write 'team/old/a b?%#/é' -
+    bao secrets enable -path=secret kv-v2
+    until bao kv list secret 2>&1 | grep -q "No value"; do :; done
     bao write secret/config cas_required=true
     for key in db gone same changed; do bao kv put -cas=0 secret/shop/$key password=hunter2; done
     bao kv metadata put -custom-metadata=owner=ann -max-versions=3 secret/shop/db

@@ -19,8 +19,8 @@ fn a_seal_lasts_until_it_is_lifted_and_a_pause_holds_a_rollout() {
     let home = Home::new();
     home.write("vaultyard.yaml", DOCUMENT);
     let mut cluster = Cluster::from_parts(home, &[]);
-    let create =
-        "bao kv put secret/kept it=is >/dev/null; bao token create -policy=default -field=accessor";
+    let create = "bao secrets enable -path=secret kv >&2; bao kv put secret/kept it=is >&2; \
+         bao token create -policy=default -field=token_accessor";
     let accessor = with_token(&cluster, create).done();
     let refused = with_token(&cluster, "bao operator seal");
     assert!(refused.stderr.contains("`vaultyard seal --reason TEXT`"), "{refused:#?}");

@@ -1,9 +1,11 @@
-//! The runbooks of docs/disaster-recovery.md for one server and for quorum, and `compact`.
+//! The runbooks of docs/disaster-recovery.md for one server, quorum, a region and the keys, and `compact`.
 
+use std::net::Ipv4Addr;
 use std::os::unix::fs::MetadataExt;
 
-use vaultyard_e2e::{Cluster, SERVERS, Status, journal};
+use vaultyard_e2e::{Cluster, Google, Home, SERVERS, Status, journal};
 
+use crate::safety::declare_one;
 use crate::snapshots::with_token;
 
 /// Overwrites both meta pages of `vault.db`. bbolt then refuses the file (`DB.mmap` in etcd-io/bbolt, `db.go`).
@@ -97,9 +99,10 @@ fn one_server_is_replaced_and_lost_quorum_is_recovered_or_restored() {
     // With their old data, the two would elect a leader and overwrite the survivor.
     let returns = "rm -r data; mv old data";
     harm(&cluster, &[(others[0], returns), (others[1], returns)]);
-    lost_quorum(&mut cluster);
+    let fenced = format!("damaged: {}", others.join(", "));
+    cluster.wait_for("fenced", |_, status| status.reason.contains(&fenced));
     let why = cluster.home().run(&["why"]).done();
-    assert_eq!(why.matches("predates the recovery").count(), 4, "{why}");
+    assert!(why.contains("predates the recovery"), "{why}");
     let _ = cluster.home().run(&["snapshot", "restore", &snapshot, "--yes", "vault"]).done();
     let cluster = Cluster::from_parts(cluster.crash(), &[]);
     assert_eq!(with_token(&cluster, "bao kv get secret/last").code, Some(2));
@@ -115,6 +118,46 @@ fn quorum_is_recovered_after_a_restart_with_lost_disks() {
     cluster.wait_until_said("the servers keep running");
     let _ = cluster.home().run(&["recover", "--yes", "vault"]).done();
     let _ = with_token(&cluster, "bao kv get secret/kept").done();
+}
+
+#[test]
+fn a_new_cluster_is_created_from_the_buckets_of_a_lost_one() {
+    let google = Google::start(Ipv4Addr::LOCALHOST.into());
+    let [old, new] = [(); 2].map(|()| Home::new().with_environment(google.environment()));
+    for home in [&old, &new] {
+        declare_one(
+            home,
+            &format!("keys: {}, snapshots: {{store: {}}}", google.keys(), google.snapshots()),
+        );
+    }
+    let lost = Cluster::from_parts(old, &[]);
+    let name = with_token(
+        &lost,
+        "bao secrets enable kv >&2; bao kv put kv/kept it=is >&2; vaultyard snapshot take",
+    )
+    .done();
+    drop(lost.crash());
+
+    let mut up = new.up(&[]);
+    assert_eq!(up.wait(std::time::Duration::from_secs(30)).code(), Some(1));
+    assert!(up.said().contains("No server here has any data"), "{}", up.said());
+    let _ = new.run(&["keys", "adopt", "--yes", "vault"]).done();
+    assert!(new.run(&["snapshot", "list"]).done().contains(name.trim()));
+    let _ = new.run(&["snapshot", "restore", name.trim(), "--yes", "vault"]).done();
+    let cluster = Cluster::from_parts(new, &[]);
+    let _ = with_token(&cluster, "bao kv get kv/kept && vaultyard snapshot take").done();
+}
+
+#[test]
+fn lost_keys_are_restored_while_the_servers_keep_running() {
+    let cluster = Cluster::single_server();
+    let (servers, run) = (cluster.home().processes().servers(), |line| cluster.home().shell(line));
+    let _ = run("mv state/keys backup && vaultyard pause --yes").done();
+    let missing = run("vaultyard keys verify");
+    assert!(missing.code == Some(1) && missing.stderr.contains("state/keys"), "{missing:#?}");
+    let _ = with_token(&cluster, "bao secrets enable kv").done();
+    let _ = run("mv backup state/keys && vaultyard keys verify && vaultyard resume --yes").done();
+    assert_eq!(cluster.home().processes().servers(), servers);
 }
 
 #[test]

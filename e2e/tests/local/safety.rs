@@ -8,7 +8,7 @@ pub(crate) mod watchdog;
 use vaultyard_e2e::{Home, Said};
 
 /// Writes `vaultyard.yaml` for one server; `more` are further fields of its `spec`.
-fn declare_one(home: &Home, more: &str) {
+pub(crate) fn declare_one(home: &Home, more: &str) {
     let document = format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\n\
          spec: {{servers: {{replicas: 1}}, {more}}}\n"

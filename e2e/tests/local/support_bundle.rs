@@ -44,13 +44,15 @@ fn a_bundle_has_no_secret_whether_the_cluster_is_ready_without_quorum_or_stopped
     let without_quorum = bundle(cluster.home());
     assert_eq!(without_quorum.missing(), ["metrics/vault-1.txt", "metrics/vault-2.txt"]);
 
-    let stopped = bundle(&cluster.stop_at_once());
+    let stopped = bundle(&cluster.crash());
     assert!(stopped.missing().contains(&"status.json".to_owned()), "{:?}", stopped.missing());
 }
 
 /// Stores a password in the cluster, and appends it to every log together with the cluster's real keys and a token.
 fn plant(home: &Home) -> Planted {
-    let store = format!("bao kv put secret/database password={PASSWORD} > /dev/null");
+    let store = format!(
+        "bao secrets enable kv >&2; bao kv put kv/database password={PASSWORD} > /dev/null"
+    );
     let token = home.shell(&format!(
         "eval \"$(vaultyard env)\"; vaultyard login -q; {store}; cat ~/.vault-token"
     ));
