@@ -22,6 +22,11 @@ const CONCURRENCY: usize = 8;
 /// The number of secrets between two progress reports.
 const REPORT_INTERVAL: usize = 500;
 
+/// Checks the syntax of a path, before a copy of the snapshot is started for it.
+pub(crate) fn check_path(path: &str) -> Result<()> {
+    plan::check(path).map_err(path_failure)
+}
+
 /// Reads the secrets at `path` from the snapshot's copy and from the cluster, and compares them.
 pub(crate) async fn plan(
     snapshot: &OpenSnapshot,

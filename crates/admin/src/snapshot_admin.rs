@@ -97,6 +97,7 @@ impl SnapshotAdmin {
         path: &str,
         progress: &Progress,
     ) -> Result<SecretRestorePlan> {
+        secret_restore::check_path(path)?;
         let plan = async |snapshot: &OpenSnapshot| {
             let SnapshotAccess { address, roots, copy, .. } = &snapshot.access;
             let tls = identities::anonymous(roots)?;

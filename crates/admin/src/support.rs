@@ -83,7 +83,7 @@ async fn scrape(
 
 /// Returns the status, and the versions of this binary, of the servers and of what the `target` adds.
 fn status_and_versions(status: Result<Status, String>, mut target: Value) -> [Entry; 2] {
-    target["command"] = json!({"version": VERSION, "architecture": std::env::consts::ARCH});
+    target["cli"] = json!({"version": VERSION, "architecture": std::env::consts::ARCH});
     let servers = status.iter().flat_map(|status| &status.servers);
     target["servers"] = servers.map(|it| (it.name.clone(), json!(it.version))).collect();
     let versions = Entry { path: "versions.json".to_owned(), content: Ok(Content::Json(target)) };

@@ -649,7 +649,7 @@ pub(crate) enum BinariesAction {
 }
 
 fn duration(text: &str) -> Result<std::time::Duration, String> {
-    vaultyard_model::duration::parse(text).map_err(|error| error.to_string())
+    vaultyard_model::duration::parse(text).map_err(|error| format!("it {error}"))
 }
 
 /// Parses the command line, and exits with code 2 if it is invalid. `version` is what `--version` prints.

@@ -36,3 +36,17 @@ pub(crate) fn note(common: &Common, message: impl std::fmt::Display) -> Result<E
     }
     Ok(ExitCode::SUCCESS)
 }
+
+/// Confirms a plan as [`ask::confirm`] does. Without a prompt, the plan is still shown, so that a script's log has it.
+pub(crate) fn confirm_plan(
+    common: &Common,
+    plan: &str,
+    cluster: &str,
+    yes: Option<&str>,
+    times: u32,
+) -> Result<(), Failure> {
+    if yes.is_some() || !std::io::IsTerminal::is_terminal(&std::io::stdin()) {
+        progress(common.quiet).say(plan);
+    }
+    ask::confirm(plan, cluster, yes, times)
+}

@@ -6,8 +6,10 @@
 
 use std::io::Read;
 use std::net::Ipv4Addr;
+use std::pin::pin;
 use std::time::Duration;
 
+use futures_util::StreamExt;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
@@ -59,7 +61,9 @@ async fn until_disconnected() {
 
 async fn serve(name: &str) -> Result<(), Failure> {
     let (pod, api, name) = (ServerPod::this()?, Api::in_cluster().map_err(failed)?, named(name)?);
-    let object = ClusterObject::new(api.clone(), &pod.names).read().await.map_err(failed)?;
+    // The pod may watch the object, but not get it.
+    let object = pin!(ClusterObject::new(api.clone(), &pod.names).watch()).next().await;
+    let object = object.transpose().map_err(failed)?.flatten();
     Allowed::new(protection::mounted()?, &object.unwrap_or_default(), SystemClock.now())
         .by_hand()?;
     let cluster = &pod.cluster;

@@ -73,7 +73,7 @@ pub enum ServerFilesError {
     },
     /// Part of the data is missing. The server would appear to be new.
     #[error(
-        "{DAMAGED_STORAGE}: the data in {} is incomplete: raft/ exists but vault.db does not",
+        "{DAMAGED_STORAGE}: the data in {} is incomplete: raft/ exists but vault.db is missing or empty",
         path.display()
     )]
     Incomplete {
@@ -170,7 +170,7 @@ pub fn check(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFil
 fn own_data(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFilesError> {
     let path = folder.data();
     durable::make_private_folder(&path).map_err(ServerFilesError::unusable(path.clone()))?;
-    let database = path.join("vault.db").exists();
+    let database = path.join("vault.db").metadata().is_ok_and(|it| it.len() > 0);
     if !database && path.join("raft").exists() {
         return Err(ServerFilesError::Incomplete { path });
     }

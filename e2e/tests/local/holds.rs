@@ -62,7 +62,7 @@ fn a_seal_lasts_until_it_is_lifted_and_a_pause_holds_a_rollout() {
         .wait_for("rolled out", |home, it| it.is_ready() && home.processes().servers() != before);
 
     let log = fs::read_to_string(cluster.home().state().join("vaultyard.log")).unwrap();
-    for command in ["seal --reason 'leaked token'", "unseal", "pause --for 1h", "resume"] {
+    for command in ["seal --reason 'leaked token'", "unseal", "pause --for 1h0m", "resume"] {
         assert!(log.contains(&format!("ran `vaultyard {command}`")), "{command}: {log}");
     }
 }

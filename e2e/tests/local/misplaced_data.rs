@@ -28,6 +28,7 @@ fn a_server_with_foreign_or_partial_data_is_not_started() {
     let home = is_told(home, another, "belongs to vault-2");
     let half = "rm -r vault-1/data; mv kept vault-1/data; mv vault-1/data/vault.db kept.db";
     let home = is_told(home, half, "incomplete");
+    let home = is_told(home, ": > vault-1/data/vault.db", "incomplete");
 
     let _ = home.shell("cd state/servers; mv kept.db vault-1/data/vault.db").done();
     let cluster = Cluster::from_parts(home, &[]);

@@ -63,7 +63,7 @@ pub(super) async fn plan(
     Ok(RestorePlan {
         cluster: cluster.to_string(),
         snapshot,
-        taken: taken.to_string(),
+        taken: format!("{taken:.0}"),
         offline,
         remains,
     })
@@ -82,7 +82,7 @@ pub(super) async fn restore(
     let keys = &ring.current().header.generation;
     let opened = unlock(&repository, &plan.snapshot, cluster, keys, &*key_storage.encryption).await;
     let (header, unlocked) = opened.map_err(not_intact)?;
-    let restored = format!("{cluster} has the data of {}", header.taken);
+    let restored = format!("{cluster} has the data of {:.0}", header.taken);
     if !plan.offline {
         in_place((&known, &key_storage), &ring, header.rekey, unlocked, &control, progress).await?;
         progress.done(restored);

@@ -47,7 +47,10 @@ pub async fn plan(
     match status.leader() {
         Some(_) if resumes => return Ok(None),
         Some(leader) => {
-            let hint = "nothing was changed; to rebuild one server, run `vaultyard replace SERVER`";
+            let hint = match names.len() {
+                1 => "nothing was changed",
+                _ => "nothing was changed; to rebuild one server, run `vaultyard replace SERVER`",
+            };
             return Err(refuse(format!("quorum is not lost, and {leader} is the leader"), hint));
         }
         None if census.has_quorum() && from.is_none() => {
@@ -152,13 +155,22 @@ pub async fn run(
 ) -> Result<()> {
     let survivor = &plan.survivor.name;
     Unfinished::Recover.write(admin).await?;
-    if copy {
-        progress.waiting(format!("copying the data of {survivor}"));
-        step(admin, RepairStep::Copy, survivor, progress).await?;
-        progress.done(format!("copied the data of {survivor} to {COPY}"));
+    let steps = async {
+        if copy {
+            progress.waiting(format!("copying the data of {survivor}"));
+            step(admin, RepairStep::Copy, survivor, progress).await?;
+            progress.done(format!("copied the data of {survivor} to {COPY}"));
+        }
+        fence(admin, plan.fenced(), progress).await?;
+        step(admin, RepairStep::Promote, survivor, progress).await
+    };
+    if let Err(failure) = steps.await {
+        // An interrupted recovery had already promoted the survivor, which has won its election since the plan.
+        let leads = next_status(admin).await.is_ok_and(|it| it.leader() == Some(survivor));
+        if !leads || plan.fenced().next().is_some() {
+            return Err(failure);
+        }
     }
-    fence(admin, plan.fenced(), progress).await?;
-    step(admin, RepairStep::Promote, survivor, progress).await?;
     finish(admin, progress).await
 }
 

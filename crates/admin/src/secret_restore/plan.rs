@@ -17,7 +17,13 @@ const SETTINGS: [&str; 4] =
 /// Why a path cannot be restored.
 #[derive(Debug, PartialEq, thiserror::Error)]
 pub(super) enum PathError {
-    #[error("cannot restore {path:?}: it is in none of the snapshot's KV mounts ({})", known.join(", "))]
+    #[error("cannot restore {0:?}: a path needs a mount, and no segment may be empty, `.` or `..`")]
+    Malformed(String),
+    #[error(
+        "cannot restore {0:?}: it is in a {1} engine, and only KV secrets can be restored by path"
+    )]
+    NotKv(String, String),
+    #[error("cannot restore {path:?}: it is in none of the snapshot's KV mounts ({})", if known.is_empty() { "there are none".to_owned() } else { known.join(", ") })]
     NoMount { path: String, known: Vec<String> },
     #[error("cannot restore {0:?}: Vaultyard stores its own state in that mount")]
     OwnMount(String),
@@ -36,7 +42,10 @@ pub(super) enum PathError {
 impl PathError {
     pub(super) fn hint(&self) -> &'static str {
         match self {
-            Self::NoMount { .. } | Self::OwnMount(_) | Self::NoSecret(_) => {
+            Self::NotKv(..) => {
+                "restore the whole snapshot, or read from it with `vaultyard snapshot open`"
+            }
+            Self::Malformed(_) | Self::NoMount { .. } | Self::OwnMount(_) | Self::NoSecret(_) => {
                 "give the path as for `bao kv get`, with the mount and without `data/`; \
                  `vaultyard snapshot open` shows what a snapshot contains"
             }
@@ -55,6 +64,16 @@ fn is_kv(mount: &Mount) -> bool {
     ["kv", "generic"].contains(&mount.kind.as_str())
 }
 
+/// Rejects a path that no snapshot can contain. The server would redirect a request for it to another path.
+pub(super) fn check(path: &str) -> Result<(), PathError> {
+    let inner = path.trim_start_matches('/');
+    let mut segments = inner.strip_suffix('/').unwrap_or(inner).split('/');
+    match segments.any(|it| ["", ".", ".."].contains(&it)) {
+        true => Err(PathError::Malformed(path.to_owned())),
+        false => Ok(()),
+    }
+}
+
 /// Returns the KV mount that contains `path`, and the rest of the path.
 pub(super) fn locate<'a>(
     mounts: &'a [Mount],
@@ -68,6 +87,9 @@ pub(super) fn locate<'a>(
     match kv.clone().find(|it| directory.starts_with(&prefix(it))) {
         Some(mount) if is_own(mount) => Err(PathError::OwnMount(path.to_owned())),
         Some(mount) => Ok((mount, path.strip_prefix(&prefix(mount)).unwrap_or_default())),
+        None if let Some(other) = mounts.iter().find(|it| directory.starts_with(&prefix(it))) => {
+            Err(PathError::NotKv(path.to_owned(), other.kind.clone()))
+        }
         None => {
             let known = kv.filter(|it| !is_own(it)).map(prefix).collect();
             Err(PathError::NoMount { path: path.to_owned(), known })

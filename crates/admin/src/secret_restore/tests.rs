@@ -4,7 +4,7 @@ use vaultyard_model::mount::{Mount, Purpose};
 
 use super::kv::{KvMount, KvSecret};
 use super::plan::SecretAction::{Create, Overwrite, Skip, Unchanged};
-use super::plan::{PathError, SecretChange, is_mounted, locate, settings_to_restore};
+use super::plan::{PathError, SecretChange, check, is_mounted, locate, settings_to_restore};
 use crate::SecretRestorePlan;
 
 fn mount(namespace: &str, path: &str, kind: &str) -> Mount {
@@ -47,7 +47,18 @@ fn a_path_is_split_at_its_mount_in_any_namespace() {
     assert_eq!(split("/team/a"), Ok(("team/a", "")));
     assert_eq!(split("eu/vaultyard/x/"), Ok(("vaultyard", "x/")));
     assert!(matches!(split("vaultyard/rekey"), Err(PathError::OwnMount(_))));
-    for path in ["team", "pki/x", ""] {
+    assert!(matches!(split("pki/x"), Err(PathError::NotKv(..))));
+    for (path, is_valid) in [
+        ("/a/b/", true),
+        ("a", true),
+        ("", false),
+        ("/", false),
+        ("a//b", false),
+        ("a/../b", false),
+    ] {
+        assert_eq!(check(path).is_ok(), is_valid, "{path}");
+    }
+    for path in ["team", ""] {
         let error = split(path).unwrap_err().to_string();
         assert!(error.ends_with("(team/a/, team/ab/, eu/vaultyard/)"), "{error}");
     }

@@ -55,7 +55,7 @@ pub(super) async fn collect(location: &KubernetesLocation) -> Result<Vec<Entry>>
     let (objects, pods): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
     let pods: Vec<Value> = pods.into_iter().flatten().collect();
     let images: BTreeSet<_> =
-        pods.iter().flat_map(containers).filter_map(|it| it["image"].as_str()).collect();
+        pods.iter().flat_map(containers).filter_map(|it| it["imageID"].as_str()).collect();
     let versions = json!({"kubernetes": version.ok(), "images": images});
 
     let mut entries = Vec::from(status_and_versions(status, versions));

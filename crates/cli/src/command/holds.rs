@@ -25,7 +25,7 @@ pub(super) async fn seal(
         "This seals every server of the cluster {name:?}. Requests in flight and all later ones fail until \
          `vaultyard unseal`. No acknowledged write is lost."
     );
-    ask::confirm(&warning, &name, yes.as_deref(), 1)?;
+    output::confirm_plan(common, &warning, &name, yes.as_deref(), 1)?;
     with_progress(common, async |progress| interruptible(admin.seal(reason, progress)).await)
         .await?;
     output::note(common, format!("every server of {name} is sealed, until `vaultyard unseal`"))
@@ -38,7 +38,7 @@ pub(super) async fn unseal(common: &Common, Unseal { yes }: &Unseal) -> Result<E
     let warning = format!(
         "This unseals the cluster {name:?}{seal}. All tokens that have not expired work again."
     );
-    ask::confirm(&warning, &name, yes.as_deref(), 1)?;
+    output::confirm_plan(common, &warning, &name, yes.as_deref(), 1)?;
     let runs = with_progress(common, async |progress| interruptible(admin.unseal(progress)).await);
     let state = if runs.await? { "has a leader" } else { "stopped; `vaultyard up` starts it" };
     output::note(common, format!("{name} is unsealed and {state}"))

@@ -16,7 +16,13 @@ pub(super) async fn recover(common: &Common, arguments: &Recover) -> Result<Exit
     match with_progress(common, async |progress| recover::plan(admin, from, progress).await).await?
     {
         Some(plan) => {
-            confirm(common, &plan.describe(copy), &plan.cluster, arguments.yes.as_deref())?;
+            output::confirm_plan(
+                common,
+                &plan.describe(copy),
+                &plan.cluster,
+                arguments.yes.as_deref(),
+                1,
+            )?;
             with_progress(common, async |progress| {
                 recover::run(admin, &plan, copy, progress).await
             })
@@ -35,7 +41,7 @@ pub(super) async fn replace(
 ) -> Result<ExitCode, Failure> {
     let admin = &*common.server_admin();
     let plan = replace::plan(admin, server).await?;
-    confirm(common, &plan.warning, &plan.cluster, yes.as_deref())?;
+    output::confirm_plan(common, &plan.warning, &plan.cluster, yes.as_deref(), 1)?;
     with_progress(common, async |progress| replace::run(admin, server, progress).await).await?;
     Ok(ExitCode::SUCCESS)
 }
@@ -46,15 +52,7 @@ pub(super) async fn compact(
 ) -> Result<ExitCode, Failure> {
     let admin = &*common.server_admin();
     let plan = compact::plan(admin).await?;
-    confirm(common, &plan.warning, &plan.cluster, yes.as_deref())?;
+    output::confirm_plan(common, &plan.warning, &plan.cluster, yes.as_deref(), 1)?;
     with_progress(common, async |progress| compact::run(admin, plan, progress).await).await?;
     Ok(ExitCode::SUCCESS)
-}
-
-/// Asks for confirmation. The plan is also shown when there is no prompt, so that it is in the log of a script.
-fn confirm(common: &Common, plan: &str, cluster: &str, yes: Option<&str>) -> Result<(), Failure> {
-    if yes.is_some() || !std::io::IsTerminal::is_terminal(&std::io::stdin()) {
-        output::progress(common.quiet).say(plan);
-    }
-    output::ask::confirm(plan, cluster, yes, 1)
 }

@@ -57,7 +57,7 @@ async fn restore(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitC
     let admin = common.admin();
     let plan =
         with_progress(common, async |progress| admin.plan_restore(name, progress).await).await?;
-    output::ask::confirm(&plan.warning(), &plan.cluster, yes, 2)?;
+    output::confirm_plan(common, &plan.warning(), &plan.cluster, yes, 2)?;
     with_progress(common, async |progress| admin.restore(&plan, progress).await).await?;
     Ok(ExitCode::SUCCESS)
 }

@@ -44,7 +44,7 @@ pub enum FilesError {
     },
     /// Part of the data is missing, so the server would appear uninitialised.
     #[error(
-        "{DAMAGED_STORAGE}: the data in {} is incomplete: raft/ exists but vault.db is missing",
+        "{DAMAGED_STORAGE}: the data in {} is incomplete: raft/ exists but vault.db is missing or empty",
         path.display()
     )]
     Incomplete {
@@ -210,7 +210,8 @@ fn claim_volume(paths: &Paths, server: &ServerName) -> Result<(), FilesError> {
 }
 
 fn look_at_data(data: &Path) -> Result<(), FilesError> {
-    if data.join("raft").exists() && !data.join("vault.db").exists() {
+    if data.join("raft").exists() && !data.join("vault.db").metadata().is_ok_and(|it| it.len() > 0)
+    {
         return Err(FilesError::Incomplete { path: data.to_owned() });
     }
     Ok(())
@@ -332,7 +333,7 @@ mod tests {
         fs::create_dir_all(paths.data().join("raft")).unwrap();
         let error = prepare(&paths, &server(0), "{}").unwrap_err();
         assert!(matches!(error, FilesError::Incomplete { .. }));
-        fs::write(paths.data().join("vault.db"), "").unwrap();
+        fs::write(paths.data().join("vault.db"), "data").unwrap();
         prepare(&paths, &server(0), "{}").unwrap();
     }
 

@@ -37,7 +37,7 @@ fn new_data_is_marked_and_found_again() {
     let root = tempfile::tempdir().unwrap();
     let folder = folder(root.path());
     check(&folder, &server(0)).unwrap();
-    std::fs::write(folder.data().join("vault.db"), "").unwrap();
+    std::fs::write(folder.data().join("vault.db"), "data").unwrap();
     check(&folder, &server(0)).unwrap();
     let mode = |path: PathBuf| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
     assert_eq!(mode(folder.key()), 0o600);
@@ -59,7 +59,7 @@ fn data_of_unknown_origin_is_refused() {
     let root = tempfile::tempdir().unwrap();
     let folder = folder(root.path());
     std::fs::create_dir(folder.data()).unwrap();
-    std::fs::write(folder.data().join("vault.db"), "").unwrap();
+    std::fs::write(folder.data().join("vault.db"), "data").unwrap();
     assert!(refused(&folder).contains("an unknown server"));
 }
 

@@ -82,7 +82,7 @@ pub(super) async fn restore(
     if !plan.has_changes() {
         return output::note(common, "The cluster already has these secrets.");
     }
-    output::ask::confirm(&plan.warning(), &plan.cluster, yes, 1)?;
+    output::confirm_plan(common, &plan.warning(), &plan.cluster, yes, 1)?;
     with_progress(common, async |progress| admin.restore_secrets(&plan, progress).await).await?;
     Ok(ExitCode::SUCCESS)
 }
