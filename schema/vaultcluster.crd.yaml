@@ -2499,6 +2499,16 @@ spec:
                       type: integer
                       nullable: true
                       description: The highest Raft index that the server has applied. It can be two minutes old.
+                    lastIndex:
+                      type: integer
+                      nullable: true
+                      description: >-
+                        The highest index in the server's Raft log. It can be two minutes old while
+                        there is a leader.
+                    damaged:
+                      type: boolean
+                      nullable: true
+                      description: Whether the server cannot start because its storage is damaged.
                     certificate:
                       type: object
                       nullable: true
@@ -2531,6 +2541,30 @@ spec:
                           nullable: true
                           description: Why the process terminated.
                       description: The last unplanned termination of the server process.
+                    storage:
+                      type: object
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        sizeBytes:
+                          type: integer
+                          nullable: true
+                          description: The disk space of its Raft databases.
+                        reclaimableBytes:
+                          type: integer
+                          nullable: true
+                          description: The part of that size that holds no data.
+                        leases:
+                          type: integer
+                          nullable: true
+                          description: The cluster's leases, including those of tokens. Only the leader reports them.
+                        tokens:
+                          type: integer
+                          nullable: true
+                          description: >-
+                            The cluster's service tokens, counted every ten minutes. Only the leader
+                            reports them.
+                      description: How much the server stores. It can be two minutes old.
                     why:
                       type: array
                       nullable: true

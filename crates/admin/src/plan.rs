@@ -50,8 +50,8 @@ impl RestorePlan {
             });
             format!(
                 "The cluster \"{cluster}\" has lost quorum ({census}). This discards the data of all servers and \
-                 restores the snapshot {snapshot}. Everything written after {taken} is lost. On Kubernetes, the volume \
-                 of a pod that does not respond is deleted.{}",
+                 restores the snapshot {snapshot}. Everything written after {taken} is lost. On one machine, the \
+                 cluster is stopped. On Kubernetes, the volume of a pod that does not respond is deleted.{}",
                 newer.unwrap_or_default()
             )
         } else if *offline {

@@ -103,7 +103,7 @@ impl Unfinished {
     }
 }
 
-/// Returns the status, unless it is stale.
+/// Returns the status, unless it is stale or the cluster is sealed.
 async fn current_status(admin: &dyn ServerAdmin) -> Result<Status> {
     let status = admin.observe_servers().await?;
     match status.phase {
@@ -111,6 +111,7 @@ async fn current_status(admin: &dyn ServerAdmin) -> Result<Status> {
             Kind::Failed,
             format!("cannot observe the servers: {}", status.reason),
         )),
+        _ if let Some(seal) = status.seal() => Err(Failure::text(Kind::Refused, &seal.message)),
         _ => Ok(status),
     }
 }

@@ -7,19 +7,27 @@ use vaultyard_e2e::wait;
 
 pub(crate) fn a_pause_keeps_an_edit_and_a_seal_outlasts_the_pod(cluster: &Kube) {
     let (name, server) = (cluster.name(), cluster.server(0));
-    let budget = format!("poddisruptionbudget/{name}");
+    let service = format!("service/{name}");
     let is_edited = || {
-        let labels = &cluster.object(&[&budget]).unwrap()["metadata"]["labels"];
+        let labels = &cluster.object(&[&service]).unwrap()["metadata"]["labels"];
         labels["app.kubernetes.io/component"] == "mine"
     };
     let _ = cluster.vaultyard(&["pause", "--for", "1h", "--yes"]).done();
-    let _ = cluster.kubectl(&["label", "--overwrite", &budget, "app.kubernetes.io/component=mine"]);
+    let _ =
+        cluster.kubectl(&["label", "--overwrite", &service, "app.kubernetes.io/component=mine"]);
 
     let _ = cluster.vaultyard(&["seal", "--reason", "leaked token", "--yes", name]).done();
     let event = cluster.event("OperatorAction");
     assert!(event.contains(" ran `vaultyard "), "{event}");
     let refused = cluster.up(&[]);
     assert!(refused.code == Some(5) && refused.stderr.contains("leaked token"), "{refused:#?}");
+    for command in [&["snapshot", "take"][..], &["recover", "--yes", name]] {
+        let refused = cluster.vaultyard(command);
+        assert!(
+            refused.code == Some(5) && refused.stderr.contains("`vaultyard unseal`"),
+            "{refused:#?}"
+        );
+    }
 
     // Neither a lost annotation nor a new pod lifts the seal.
     let _ = cluster.kubectl(&["annotate", "vaultcluster", name, "vaultyard.dev/sealed-"]);

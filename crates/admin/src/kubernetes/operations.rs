@@ -93,6 +93,7 @@ impl ClusterHandle {
             return Err(Failure::text(Kind::Failed, "the servers are stopped")
                 .hint("run `vaultyard up --target kubernetes` to start them"));
         }
+        crate::holds::refuse_sealed(&vaultyard_controllers::holds::requested(&object))?;
         let (now, last) = (SystemClock.now(), operation::written(&object));
         if last.as_ref().is_some_and(|last| last.is_under_way(now)) {
             return Err(Failure::text(Kind::Refused, "another operation is in progress")

@@ -69,7 +69,9 @@ pub async fn plan(
             |it| format!("{it} is not unsealed"),
         );
         let hint = "`vaultyard why` shows what each server is waiting for; if no server has data, run `vaultyard snapshot restore NAME`";
-        return Err(refuse(format!("{why} ({census})"), hint));
+        let hint =
+            census.survivor().map_or(hint.to_owned(), |it| format!("pass --from {}", it.name));
+        return Err(refuse(format!("{why} ({census})"), &hint));
     };
     let on_kubernetes = status.target == "kubernetes";
     Ok(Some(RecoveryPlan { cluster: status.name, survivor, census, on_kubernetes }))
@@ -137,11 +139,19 @@ impl RecoveryPlan {
         ]);
         let steps: Vec<_> =
             (1..).zip(steps).map(|(number, step)| format!("  {number}. {step}\n")).collect();
+        let newer = census.survivor().filter(|it| it.last_index > *last_index).and_then(|newest| {
+            let entries = newest.last_index? - (*last_index)?;
+            Some(format!(
+                "\nWarning: {} has {entries} newer raft entries, which are lost.",
+                newest.name
+            ))
+        });
         format!(
             "The cluster \"{cluster}\" has no leader ({census}).\nIt is rebuilt from {name}{index}:\n{}\
              Writes that {name} has not received are lost. If it was cut off while the others served clients, these \
-             are all writes since then.",
-            steps.concat()
+             are all writes since then.{}",
+            steps.concat(),
+            newer.unwrap_or_default()
         )
     }
 }

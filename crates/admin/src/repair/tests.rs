@@ -114,6 +114,15 @@ async fn the_newest_survivor_is_copied_first_and_promoted_last() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn choosing_an_older_survivor_is_warned_about() {
+    for (from, warns) in [("vault-1", true), ("vault-3", false)] {
+        let plan =
+            recover::plan(&Fake::new(&TWO_OF_FIVE, None), Some(from), &Progress::quiet()).await;
+        assert_eq!(plan.unwrap().unwrap().describe(true).contains("Warning: vault-3 has"), warns);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_interrupted_recovery_resumes_after_every_step() {
     for steps in 1..=5 {
         let fake = Fake::new(&TWO_OF_FIVE, None);

@@ -58,8 +58,8 @@ pub enum Waiting {
         /// When it is tried again.
         again: Timestamp,
     },
-    /// A server that joins waits until the cluster has an unsealed server.
-    #[error("it joins as soon as another server is unsealed")]
+    /// A server that joins waits until the cluster has a leader.
+    #[error("it joins as soon as another server is the leader")]
     ToJoin,
     /// A server that joins hangs, and cannot be replaced yet.
     #[error(

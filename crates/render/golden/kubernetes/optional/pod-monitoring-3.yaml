@@ -787,6 +787,39 @@ spec:
           Run `vaultyard status` for the paths, `vaultyard settings plan` for the
           differences, and `vaultyard settings apply` to revert them. The audit log shows who made
           the change.
+    - alert: VaultyardQuorumLost
+      expr: >-
+        max by (reason)
+        (vaultyard_condition{type="Quorum",status="False",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: "vault/vault: quorum lost ({{ $labels.reason }})"
+        description: "ServersUnavailable: quorum returns when the unreachable or sealed servers do. DataLost: too many servers have no data. `vaultyard status` names the servers, and `vaultyard recover` rebuilds quorum from a surviving server."
+    - alert: VaultyardClusterSealed
+      expr: >-
+        max(vaultyard_condition{type="Sealed",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
+      for: 0s
+      labels:
+        severity: critical
+      annotations:
+        summary: vault/vault was sealed by an operator
+        description: >-
+          No requests are served. `vaultyard status` shows who sealed it and why, and
+          `vaultyard unseal` unseals it.
+    - alert: VaultyardPaused
+      expr: >-
+        max(vaultyard_condition{type="Paused",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
+      for: 0s
+      labels:
+        severity: warning
+      annotations:
+        summary: The automation of vault/vault is paused
+        description: >-
+          Rollouts, drift correction and restarts of hung servers are suspended.
+          `vaultyard status` shows who paused them and until when, and `vaultyard resume` resumes
+          them.
 ---
 apiVersion: v1
 kind: ConfigMap
