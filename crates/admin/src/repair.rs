@@ -105,14 +105,20 @@ impl Unfinished {
 
 /// Returns the status, unless it is stale or the cluster is sealed.
 async fn current_status(admin: &dyn ServerAdmin) -> Result<Status> {
-    let status = admin.observe_servers().await?;
+    let status = unless_sealed(admin.observe_servers().await?)?;
     match status.phase {
         Phase::Unknown => Err(Failure::text(
             Kind::Failed,
             format!("cannot observe the servers: {}", status.reason),
         )),
-        _ if let Some(seal) = status.seal() => Err(Failure::text(Kind::Refused, &seal.message)),
         _ => Ok(status),
+    }
+}
+
+fn unless_sealed(status: Status) -> Result<Status> {
+    match status.seal() {
+        Some(seal) => Err(Failure::text(Kind::Refused, &seal.message)),
+        None => Ok(status),
     }
 }
 
@@ -143,7 +149,7 @@ async fn step(
 
 async fn next_status(admin: &dyn ServerAdmin) -> Result<Status> {
     tokio::time::sleep(POLL_INTERVAL).await;
-    admin.observe_servers().await
+    unless_sealed(admin.observe_servers().await?)
 }
 
 /// Waits for a status that `holds` accepts.

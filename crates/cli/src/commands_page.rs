@@ -22,6 +22,10 @@ const OF_DELIVERY: [&str; 10] = [
     "settings",
     "images",
 ];
+const RECOVERY: &str = "../../docs/commands-recovery.md";
+/// The commands of the third page.
+const OF_RECOVERY: [&str; 8] =
+    ["snapshot", "recover", "replace", "compact", "seal", "unseal", "pause", "resume"];
 
 #[test]
 fn the_pages_about_the_commands_are_fresh() {
@@ -30,10 +34,13 @@ fn the_pages_about_the_commands_are_fresh() {
     let generated =
         "This page is generated from the help texts that `vaultyard COMMAND --help` prints.";
     let mut page = format!(
-        "# Commands\n\n{generated} The commands for releases, settings and images are on a [separate page](commands-delivery.md).\n"
+        "# Commands\n\n{generated} There are separate pages for [releases, settings and images](commands-delivery.md), and for [snapshots and recovery](commands-recovery.md).\n"
     );
     let mut more = format!(
         "# Commands for releases, settings and images\n\n{generated} The options of every command are on the [first page](commands.md).\n"
+    );
+    let mut recovery = format!(
+        "# Commands for snapshots and recovery\n\n{generated} The options of every command are on the [first page](commands.md).\n"
     );
     page += "\n## Options of every command\n\n";
     add_options(&all, |option| option.is_global_set(), &mut page);
@@ -41,10 +48,13 @@ fn the_pages_about_the_commands_are_fresh() {
     let check = all.find_subcommand("images").and_then(|images| images.find_subcommand("check"));
     add_options(check.unwrap(), is_of_images, &mut more);
     for command in all.get_subcommands() {
-        let is_more = OF_DELIVERY.contains(&command.get_name());
-        add(command, if is_more { &mut more } else { &mut page });
+        match command.get_name() {
+            name if OF_DELIVERY.contains(&name) => add(command, &mut more),
+            name if OF_RECOVERY.contains(&name) => add(command, &mut recovery),
+            _ => add(command, &mut page),
+        }
     }
-    for (name, page) in [(PAGE, page), (MORE, more)] {
+    for (name, page) in [(PAGE, page), (MORE, more), (RECOVERY, recovery)] {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(name);
         if std::env::var_os("UPDATE_GOLDEN").is_some() {
             std::fs::write(&path, &page).unwrap();

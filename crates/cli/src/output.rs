@@ -15,6 +15,7 @@ pub(crate) use vaultyard_runtime::system::print as data;
 pub(crate) use vaultyard_terminal::{ask, or_dash, progress, status, table};
 
 use crate::arguments::{Common, Format};
+use crate::shell::SameCluster;
 
 /// Prints `value` in the requested format. `table` produces the human-readable form.
 pub(crate) fn print<T: Serialize>(
@@ -32,9 +33,14 @@ pub(crate) fn print<T: Serialize>(
 /// Ends a command with a message on standard error, unless `--quiet` is given.
 pub(crate) fn note(common: &Common, message: impl std::fmt::Display) -> Result<ExitCode, Failure> {
     if !common.quiet {
-        eprintln!("{message}");
+        eprintln!("{}", for_this_cluster(common, message));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Makes the commands that `text` suggests refer to the cluster that this command line selects.
+pub(crate) fn for_this_cluster(common: &Common, text: impl std::fmt::Display) -> String {
+    SameCluster::new(common, vaultyard_runtime::system::variable).in_text(&text.to_string())
 }
 
 /// Confirms a plan as [`ask::confirm`] does. Without a prompt, the plan is still shown, so that a script's log has it.

@@ -18,8 +18,10 @@ pub struct History {
     pub in_service: bool,
     /// When the cluster became leaderless despite an unsealed quorum.
     pub leaderless_since: Option<Duration>,
-    /// When the cluster became leaderless without an unsealed quorum.
+    /// When the cluster became leaderless without an unsealed quorum, or a server was last unsealed since.
     pub without_quorum_since: Option<Duration>,
+    /// The number of unsealed servers in the last round.
+    pub unsealed: usize,
     /// The server processes that run on this machine.
     pub processes: BTreeMap<ServerName, Process>,
     /// Consecutive times each server was killed before its first response.
@@ -49,8 +51,11 @@ impl History {
     pub fn after(mut self, seen: &Observed, quorum: usize) -> Self {
         let leaderless = seen.leader().is_none() && seen.unsealed() >= quorum;
         self.leaderless_since = leaderless.then(|| self.leaderless_since.unwrap_or(seen.uptime));
-        self.without_quorum_since = (seen.leader().is_none() && !leaderless)
-            .then(|| self.without_quorum_since.unwrap_or(seen.uptime));
+        // A server that was just unsealed may be the only voter of a new or restored cluster, and about to elect itself.
+        let since = self.without_quorum_since.filter(|_| seen.unsealed() <= self.unsealed);
+        self.without_quorum_since =
+            (seen.leader().is_none() && !leaderless).then(|| since.unwrap_or(seen.uptime));
+        self.unsealed = seen.unsealed();
         let before = std::mem::take(&mut self.processes);
         for (server, of_it) in &seen.servers {
             let Some(pid) = of_it.pid() else { continue };

@@ -7,6 +7,8 @@ use vaultyard_model::status::{Condition, ServerStatus};
 
 /// How long quorum must be missing before it is reported as lost. Servers that restart together are back sooner.
 pub const LOST_AFTER: Duration = Duration::from_secs(10);
+/// The same for a cluster that is starting. Its first server may be the only voter, and still be loading its data.
+pub const LOST_AFTER_START: Duration = Duration::from_secs(30);
 
 /// The type of the condition that is present, and false, while quorum is lost.
 pub const CONDITION: &str = "Quorum";

@@ -84,7 +84,9 @@ pub fn compose(input: Input<'_>) -> Status {
 /// Returns the `Quorum` condition, which is present only while quorum is lost.
 fn lost_quorum(input: &Input<'_>, servers: &[ServerStatus]) -> Option<Condition> {
     let lasted = input.seen.uptime.saturating_sub(input.history.without_quorum_since?);
-    if input.stopped || input.cluster.servers.bucket.is_some() || lasted < quorum::LOST_AFTER {
+    let patience =
+        if input.history.in_service { quorum::LOST_AFTER } else { quorum::LOST_AFTER_START };
+    if input.stopped || input.cluster.servers.bucket.is_some() || lasted < patience {
         return None;
     }
     Census(servers.iter().map(Member::from).collect()).condition()

@@ -23,10 +23,7 @@ pub(crate) fn a_pause_keeps_an_edit_and_a_seal_outlasts_the_pod(cluster: &Kube) 
     assert!(refused.code == Some(5) && refused.stderr.contains("leaked token"), "{refused:#?}");
     for command in [&["snapshot", "take"][..], &["recover", "--yes", name]] {
         let refused = cluster.vaultyard(command);
-        assert!(
-            refused.code == Some(5) && refused.stderr.contains("`vaultyard unseal`"),
-            "{refused:#?}"
-        );
+        assert!(refused.code == Some(5) && refused.stderr.contains(" unseal`"), "{refused:#?}");
     }
 
     // Neither a lost annotation nor a new pod lifts the seal.
@@ -37,7 +34,7 @@ pub(crate) fn a_pause_keeps_an_edit_and_a_seal_outlasts_the_pod(cluster: &Kube) 
         log.contains("the server is sealed until").then_some(())
     });
     let why = cluster.vaultyard(&["why"]).done();
-    assert!(why.contains("(leaked token); `vaultyard unseal`"), "{why}");
+    assert!(why.contains("(leaked token)") && why.contains(&format!("{name} unseal`")), "{why}");
 
     let _ = cluster.vaultyard(&["unseal", "--yes", name]).done();
     assert!(is_edited());

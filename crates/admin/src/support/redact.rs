@@ -48,6 +48,11 @@ impl Redactor {
         // `NAME=VALUE` and `--flag=VALUE`.
         let values = known.iter().filter_map(|it| Some(it.split_once('=')?.1.to_owned()));
         known.extend(values.collect::<Vec<_>>());
+        // `SCHEME://USER:PASSWORD@HOST`.
+        let password = |url: &String| {
+            Some(url.split_once("://")?.1.rsplit_once('@')?.0.split_once(':')?.1.to_owned())
+        };
+        known.extend(known.iter().filter_map(password).collect::<Vec<_>>());
         known.retain(|value| value.len() >= SHORTEST_REPEATED);
         known.sort_by_key(|value| Reverse(value.len()));
         Self { known }

@@ -34,7 +34,10 @@ pub(super) async fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode
         }
         (Snapshot::Import(arguments), Local) => import::local(common, arguments).await,
         (Snapshot::Import(arguments), Kubernetes) => import::kubernetes(common, arguments).await,
-        (Snapshot::Take, Local) => take::run(common).await,
+        (Snapshot::Take, Local) => {
+            common.local().refuse_sealed()?;
+            take::run(common).await
+        }
         (Snapshot::Take, Kubernetes) => kubernetes::take(common).await,
         (Snapshot::List(output), Local) => list(common, output).await,
         (Snapshot::List(output), Kubernetes) => {

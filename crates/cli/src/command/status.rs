@@ -16,6 +16,8 @@ pub(super) async fn run(common: &Common, arguments: &Status) -> Result<ExitCode,
         return output::watch::run(&*admin, format).await;
     }
     let status = admin.status_with_snapshots().await?;
-    output::print(format, &status, |status| output::status::show(status, SystemClock.now()))?;
+    output::print(format, &status, |status| {
+        output::for_this_cluster(common, output::status::show(status, SystemClock.now()))
+    })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -88,8 +88,11 @@ fn free_form_fields_keep_only_their_keys() {
 
 #[test]
 fn the_free_form_values_of_a_document_are_removed_from_other_files() {
-    let document = json!({"spec": {"environment": {"A": "open \"sesame\"", "B": "debug"}, "env": ["C=swordfish"]}});
+    let document = json!({"spec": {"environment": {"A": "open \"sesame\"", "B": "debug"}, "env": ["C=swordfish", "D=sql://u:hunter22@h"]}});
     let redactor = Redactor::for_documents([&document].into_iter());
-    let log = format!("debug swordfish\n{}", json!({"error": "bad open \"sesame\""}));
-    assert_eq!(redactor.lines(&log), "debug [redacted]\n{\"error\":\"bad [redacted]\"}\n");
+    let log = format!("debug swordfish hunter22\n{}", json!({"error": "bad open \"sesame\""}));
+    assert_eq!(
+        redactor.lines(&log),
+        "debug [redacted] [redacted]\n{\"error\":\"bad [redacted]\"}\n"
+    );
 }
