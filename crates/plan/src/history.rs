@@ -129,3 +129,26 @@ impl Process {
         self
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use vaultyard_model::observed::State;
+    use vaultyard_testkit::sample;
+
+    use super::*;
+
+    #[test]
+    fn the_time_without_quorum_restarts_when_a_server_is_unsealed() {
+        let round = |history: History, first, seconds| {
+            let mut seen = Observed { uptime: Duration::from_secs(seconds), ..sample::observed(3) };
+            let states = [first, State::Uninitialised, State::Uninitialised];
+            for (server, state) in seen.servers.values_mut().zip(states) {
+                (server.health.as_mut().unwrap().state, server.raft) = (state, None);
+            }
+            history.after(&seen, 2)
+        };
+        let starting = round(History::default(), State::Uninitialised, 0);
+        let electing = round(round(starting, State::Standby, 40), State::Standby, 41);
+        assert_eq!(electing.without_quorum_since, Some(Duration::from_secs(40)));
+    }
+}
