@@ -18,7 +18,7 @@ use crate::{Effort, runtime};
 const WRITES: usize = 300;
 
 pub(crate) fn run(effort: Effort) -> Report {
-    let rounds = effort.choose(9, 1);
+    let rounds = effort.choose(5, 1);
     let (mut ours, mut by_hand, mut lost) = (Samples::default(), Samples::default(), [0; 2]);
     for _ in 0..rounds {
         for (side, (samples, (time, missing))) in
@@ -59,6 +59,8 @@ fn with_vaultyard() -> (Duration, usize) {
         cluster.signal(standby, Signal::STOP);
         fs::remove_dir_all(cluster.data_of(standby)).unwrap();
     }
+    // Empty servers that return before the leader has stepped down would simply rejoin.
+    cluster.wait_for("without a leader", |_, status| status.leader().is_none());
     cluster.kill(&standbys);
     cluster.wait_for("without quorum", |_, status| status.holds("Quorum") == Some(false));
     let began = Instant::now();
