@@ -46,7 +46,8 @@ pub(crate) struct LeaderTracker {
     servers: Vec<ServerHealth>,
     leader: Option<Leader>,
     term: u64,
-    unknown_since: Instant,
+    /// When the leader was lost, or a server last stopped or started responding.
+    last_event: Instant,
     changes: u32,
 }
 
@@ -62,7 +63,7 @@ impl LeaderTracker {
     /// Creates a tracker with all servers in an unknown state.
     pub(crate) fn new(servers: usize, now: Instant) -> Self {
         let servers = vec![ServerHealth::default(); servers];
-        Self { servers, leader: None, term: 0, unknown_since: now, changes: 0 }
+        Self { servers, leader: None, term: 0, last_event: now, changes: 0 }
     }
 
     /// Sets the number of servers. Existing servers keep their indices.
@@ -90,7 +91,11 @@ impl LeaderTracker {
     ) {
         let Some(seen) = self.servers.get_mut(server) else { return };
         let active = answer == HealthAnswer::Active;
-        seen.silent = answer == HealthAnswer::Nothing;
+        let silent = answer == HealthAnswer::Nothing;
+        // A restart may end a long outage, so it is watched as closely as an election.
+        if std::mem::replace(&mut seen.silent, silent) != silent {
+            self.last_event = now;
+        }
         if answer == HealthAnswer::Unclear {
             return;
         }
@@ -152,7 +157,7 @@ impl LeaderTracker {
 
     fn depose(&mut self, now: Instant) {
         self.leader = None;
-        self.unknown_since = now;
+        self.last_event = now;
     }
 
     /// Returns the delay before `server` is polled again.
@@ -162,7 +167,7 @@ impl LeaderTracker {
     /// it can lead, so it is polled less often: each attempt on a name that does not resolve costs several DNS queries.
     pub(crate) fn pause(&self, server: usize, now: Instant) -> Duration {
         let silent = self.servers.get(server).is_some_and(|seen| seen.silent);
-        let recent = now.duration_since(self.unknown_since) < Duration::from_secs(10);
+        let recent = now.duration_since(self.last_event) < Duration::from_secs(10);
         let hasty = self.changes > 0 || (self.leader.is_none() && recent);
         let milliseconds = match self.leader {
             _ if hasty && silent => 100,
@@ -403,6 +408,17 @@ mod tests {
         assert_eq!(play.record_health(0, true), None);
         play.tracker.include(0);
         assert_eq!(play.record_health(0, true), Some(0));
+    }
+
+    #[test]
+    fn polling_is_fast_again_when_a_server_restarts_during_a_long_outage() {
+        let mut play = Play::new();
+        let fast = play.tracker.pause(0, play.now);
+        play.tracker.record_health(0, HealthAnswer::Nothing, play.now, play.now);
+        play.now += Duration::from_secs(60);
+        assert!(play.tracker.pause(1, play.now) > fast);
+        play.record_health(0, false);
+        assert_eq!(play.tracker.pause(0, play.now), fast);
     }
 
     #[test]

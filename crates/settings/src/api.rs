@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use futures_util::StreamExt;
+use futures_util::{FutureExt, StreamExt, stream};
 use serde_json::Value;
 use vaultyard_model::port::server::CallError;
 
@@ -141,5 +141,10 @@ pub(crate) fn is_path_in_use(error: &CallError) -> bool {
 
 /// Runs independent requests, a few at a time, and returns their results in order.
 pub(crate) async fn concurrently<F: Future>(requests: Vec<F>) -> Vec<F::Output> {
-    futures_util::stream::iter(requests).buffered(CONCURRENCY).collect().await
+    // With `buffered`, one slow request would keep the later ones from starting.
+    let numbered = requests.into_iter().enumerate().map(|(at, it)| it.map(move |it| (at, it)));
+    let mut results: Vec<_> =
+        stream::iter(Vec::from_iter(numbered)).buffer_unordered(CONCURRENCY).collect().await;
+    results.sort_unstable_by_key(|(at, _)| *at);
+    results.into_iter().map(|(_, result)| result).collect()
 }

@@ -5,6 +5,7 @@ mod defaults;
 mod validate;
 
 use std::collections::BTreeMap;
+use std::ops::Bound::{Included, Unbounded};
 
 use serde_json::{Value, json};
 use vaultyard_model::port::server::CallError;
@@ -69,7 +70,14 @@ impl Schema {
             let is_exact = segments.next().is_none();
             (is_exact || template.ends_with("{}")).then_some((literals, is_exact))
         };
-        let matches = self.0.iter().filter_map(|(template, it)| Some((score(template)?, it)));
+        // The `sys` backend has hundreds of paths, and every policy is looked up in it.
+        let starting_with = |prefix| {
+            let from = self.0.range::<str, _>((Included(prefix), Unbounded));
+            from.take_while(move |(template, _)| template.starts_with(prefix))
+        };
+        let first = path.split_once('/').map_or(path, |(first, _)| first);
+        let candidates = starting_with(first).chain(starting_with("{}"));
+        let matches = candidates.filter_map(|(template, it)| Some((score(template)?, it)));
         matches.max_by_key(|(score, _)| *score).map(|(_, endpoint)| endpoint)
     }
 

@@ -39,9 +39,9 @@ impl Schemas {
             |name| format!("{name} in {} cannot be a secret: it is not a string", item.address);
         let exposed: Vec<_> =
             exposed.map(|(name, _)| Diagnostic::new(item.origin_of(name), message(name))).collect();
-        let plugin =
-            DATABASE_PLUGIN_FIELDS.split_whitespace().filter(|_| class == Class::Connection);
-        let known: Vec<_> = known.keys().map(String::as_str).chain(plugin).collect();
+        let plugin = if class == Class::Connection { DATABASE_PLUGIN_FIELDS } else { "" };
+        let known: Vec<_> =
+            known.keys().map(String::as_str).chain(plugin.split_whitespace()).collect();
         let unknown = |name: &String| {
             if known.contains(&name.as_str()) || name.starts_with("options.") {
                 return None;
