@@ -107,7 +107,7 @@ impl Change {
             Self::Ended { .. } => false,
             Self::State { now, .. } => match *now {
                 "unsealed" => true,
-                "silent" => false,
+                "unreachable" | "damaged" => false,
                 _ => return Tone::Plain,
             },
             Self::Vote { votes, .. } => *votes,
@@ -143,8 +143,10 @@ impl fmt::Display for Change {
             Self::Ended { server, reason } => {
                 write!(f, "the process of {server} exited ({reason})")
             }
-            Self::State { server, now: "silent", .. } => write!(f, "{server} is not responding"),
-            Self::State { server, now, before: "silent" } => {
+            Self::State { server, now: "unreachable", .. } => {
+                write!(f, "{server} is not responding")
+            }
+            Self::State { server, now, before: "unreachable" } => {
                 write!(f, "{server} is responding: {now}")
             }
             Self::State { server, now, before } => write!(f, "{server}: {before} → {now}"),
@@ -192,7 +194,8 @@ pub fn state(server: &Server) -> &'static str {
     match (server.initialized, server.sealed) {
         (Some(false), Some(_)) => "uninitialised",
         (_, Some(true)) => "sealed",
-        (None, _) | (_, None) => "silent",
+        (None, _) | (_, None) if server.damaged => "damaged",
+        (None, _) | (_, None) => "unreachable",
         (_, Some(false)) => "unsealed",
     }
 }

@@ -19,7 +19,7 @@ use vaultyard_runtime::system::SystemClock;
 
 use crate::kubernetes::Kubernetes;
 use crate::local::Local;
-use crate::{Caller, Location, Result, record_action};
+use crate::{Caller, Guarded, Location, Result, record_action};
 
 /// How long a request may take to show in the status.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(60);
@@ -36,7 +36,7 @@ pub(crate) enum HoldKind {
 
 /// The storage of a target's holds.
 #[async_trait(?Send)]
-pub(crate) trait HoldStore {
+pub(crate) trait HoldStore: Guarded {
     /// Returns the cluster's name.
     async fn cluster_name(&self) -> Result<String>;
 
@@ -50,9 +50,6 @@ pub(crate) trait HoldStore {
     async fn enforce_seal(&self) -> Result<()> {
         Ok(())
     }
-
-    /// Refuses a protected environment outside a maintenance.
-    async fn refuse_protected(&self) -> Result<()>;
 
     /// Returns the current status, or `None` if the cluster is stopped. Fails if the status is stale.
     async fn live_status(&self) -> Result<Option<Status>>;
@@ -108,13 +105,13 @@ impl HoldAdmin {
 
     /// Returns the cluster's seal. Fails if protection forbids [`unseal`](Self::unseal).
     pub async fn plan_unseal(&self) -> Result<Option<Hold>> {
-        self.store.refuse_protected().await?;
+        self.store.refuse_if_protected().await?;
         Ok(self.store.holds().await?.seal)
     }
 
     /// Lifts the seal, and waits for a leader. Returns `false` if the cluster is stopped.
     pub async fn unseal(&self, progress: &Progress) -> Result<bool> {
-        self.store.refuse_protected().await?;
+        self.store.refuse_if_protected().await?;
         self.store.store(HoldKind::Seal, None).await?;
         self.record("unseal", progress).await;
         let serves = |status: &Status| status.seal().is_none() && status.leader().is_some();

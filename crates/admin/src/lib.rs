@@ -5,6 +5,7 @@
 
 pub mod changes;
 mod endpoint;
+mod guard;
 mod holds;
 pub mod images;
 pub mod kubernetes;
@@ -41,6 +42,7 @@ use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings};
 use vaultyard_vault::verification::replay::Replayed;
 
 pub use endpoint::{AdminSession, Endpoint};
+pub use guard::Guarded;
 pub use holds::HoldAdmin;
 pub use location::{Caller, DELIVERY_VARIABLE, KubernetesLocation, Location};
 pub use observation::{Activity, Observation};

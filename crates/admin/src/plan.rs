@@ -4,6 +4,7 @@ use serde_json::Value;
 use vaultyard_model::Cluster;
 use vaultyard_plan::quorum::Census;
 use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::repair::COPY;
 use vaultyard_snapshots::folder::Name;
 
 /// The changes that applying a document would make.
@@ -49,8 +50,8 @@ impl RestorePlan {
                 format!(" `vaultyard recover` would keep the data of {} instead.", it.name)
             });
             format!(
-                "The cluster \"{cluster}\" has lost quorum ({census}). This discards the data of all servers and \
-                 restores the snapshot {snapshot}. Everything written after {taken} is lost. On one machine, the \
+                "The cluster \"{cluster}\" has lost quorum ({census}). This moves the data of all servers to {COPY} \
+                 and restores the snapshot {snapshot}. Everything written after {taken} is lost. On one machine, the \
                  cluster is stopped. On Kubernetes, the volume of a pod that does not respond is deleted.{}",
                 newer.unwrap_or_default()
             )

@@ -26,7 +26,7 @@ use vaultyard_runtime::system::SystemClock;
 
 use crate::kubernetes::Kubernetes;
 use crate::local::Local;
-use crate::{Caller, Location, Result, wait};
+use crate::{Caller, Guarded, Location, Result, wait};
 
 /// How long one server may take to rejoin, which includes provisioning a volume and receiving all data.
 const REJOIN_TIMEOUT: Duration = Duration::from_mins(15);
@@ -44,10 +44,7 @@ pub fn open(location: &Location, caller: Caller) -> Box<dyn ServerAdmin> {
 
 /// The steps on a cluster's servers. Those that change the cluster enforce the protection of a pipeline's environment.
 #[async_trait(?Send)]
-pub trait ServerAdmin {
-    /// Fails if protection forbids manual changes. Lets a caller fail before it prompts.
-    async fn refuse_if_protected(&self) -> Result<()>;
-
+pub trait ServerAdmin: Guarded {
     /// Returns the status.
     async fn observe_servers(&self) -> Result<Status>;
 
@@ -105,20 +102,13 @@ impl Unfinished {
 
 /// Returns the status, unless it is stale or the cluster is sealed.
 async fn current_status(admin: &dyn ServerAdmin) -> Result<Status> {
-    let status = unless_sealed(admin.observe_servers().await?)?;
+    let status = wait::unless_sealed(admin.observe_servers().await?)?;
     match status.phase {
         Phase::Unknown => Err(Failure::text(
             Kind::Failed,
             format!("cannot observe the servers: {}", status.reason),
         )),
         _ => Ok(status),
-    }
-}
-
-fn unless_sealed(status: Status) -> Result<Status> {
-    match status.seal() {
-        Some(seal) => Err(Failure::text(Kind::Refused, &seal.message)),
-        None => Ok(status),
     }
 }
 
@@ -149,7 +139,7 @@ async fn step(
 
 async fn next_status(admin: &dyn ServerAdmin) -> Result<Status> {
     tokio::time::sleep(POLL_INTERVAL).await;
-    unless_sealed(admin.observe_servers().await?)
+    wait::unless_sealed(admin.observe_servers().await?)
 }
 
 /// Waits for a status that `holds` accepts.

@@ -14,7 +14,7 @@ use vaultyard_vault::{Client, Login};
 use crate::kubernetes::{self, Kubernetes};
 use crate::local::Local;
 use crate::secret_restore::{self, KvClient};
-use crate::{Result, SecretRestorePlan};
+use crate::{Guarded, Result, SecretRestorePlan};
 
 /// An isolated, temporary copy of a snapshot.
 pub struct OpenSnapshot {
@@ -123,11 +123,8 @@ impl SnapshotAdmin {
 
     async fn guard(&self) -> Result<()> {
         match self {
-            Self::Local(local) => local.guard(),
-            Self::Kubernetes(at) => {
-                let cluster = at.cluster().await?;
-                kubernetes::protection::by_hand(&cluster.api, &cluster.names).await
-            }
+            Self::Local(local) => local.refuse_if_protected().await,
+            Self::Kubernetes(at) => at.refuse_if_protected().await,
         }
     }
 

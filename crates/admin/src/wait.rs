@@ -23,9 +23,7 @@ pub(crate) async fn until_ready(
     let ready = async {
         loop {
             let Some(status) = next().await? else { continue };
-            if let Some(seal) = status.seal() {
-                return Err(Failure::text(Kind::Refused, &seal.message));
-            }
+            let status = unless_sealed(status)?;
             progress.waiting(&status.reason);
             reason.clone_from(&status.reason);
             if is_current(&status).await? && status.is_ready() {
@@ -41,6 +39,14 @@ pub(crate) async fn until_ready(
     let ready = tokio::time::timeout(timeout, ready).await;
     ready
         .unwrap_or_else(|_| Err(not_ready(timeout, &reason).hint(pause.as_deref().unwrap_or(hint))))
+}
+
+/// Returns the status, or refuses to wait for a sealed cluster.
+pub(crate) fn unless_sealed(status: Status) -> Result<Status> {
+    match status.seal() {
+        Some(seal) => Err(Failure::text(Kind::Refused, &seal.message)),
+        None => Ok(status),
+    }
 }
 
 /// Returns the leader of a rehearsal's original. A leader change there must not count as a failure of the release.

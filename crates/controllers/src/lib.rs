@@ -50,6 +50,7 @@ pub mod server_metrics;
 mod settings;
 pub mod sites;
 pub mod snapshots;
+mod termination;
 pub mod throw_away;
 pub mod trust;
 pub mod trusted;

@@ -23,7 +23,7 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::pod::{Paths, files, gate};
 
 use super::pod::ServerPod;
-use super::{holds, probes};
+use super::{holds, probes, termination};
 use crate::error::ControllerError;
 
 /// The response to a report request once the server is sealed. Its status is 423.
@@ -79,7 +79,17 @@ pub(crate) async fn stay_sealed(
     let paths = Paths::default();
     gate::kill_server(&paths).await.map_err(cannot("kill", "the server"))?;
     warn!(server = %pod.server, "the server is sealed until `vaultyard unseal`");
-    let answers = probes::answer(probes::open().await?, |path| std::future::ready(answer(&path)));
+    let (api, own) = (Api::in_cluster().map_err(failed)?, termination::own(pod));
+    let answers = probes::answer(probes::open().await?, move |path| {
+        let (api, own) = (api.clone(), own.clone());
+        async move {
+            // A server that waits at the gate ignores SIGTERM, so kubelet would wait for the whole grace period.
+            if path == "/drained" && termination::is_terminating(&api, &own).await {
+                gate::kill_server(&Paths::default()).await.unwrap_or_else(|error| warn!("{error}"));
+            }
+            answer(&path)
+        }
+    });
     let lifted = declared.wait_for(|object| holds::is_sealed(object) == Some(false));
     let is_lifted = tokio::select! {
         () = answers => false,

@@ -23,8 +23,7 @@ use vaultyard_plan::reconcilers;
 use vaultyard_plan::shutdown::{HandOver, hand_over};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_runtime::{identities, metrics};
-use vaultyard_target_kubernetes::kind::POD;
-use vaultyard_target_kubernetes::{Api, Reference};
+use vaultyard_target_kubernetes::Api;
 
 use super::blocking_error::BlockingError;
 use super::draining::Draining;
@@ -33,17 +32,12 @@ use super::holding::{HELD, HOLD, QUESTION};
 use super::pod::ServerPod;
 use super::probes::{self, HttpResponse};
 use super::trusted::Trusted;
-use super::{ready, unseal_log_sync};
+use super::{ready, termination, unseal_log_sync};
 
-/// The timeout and the number of attempts for asking the API server whether the pod is being deleted.
-const ASKING: Duration = Duration::from_secs(3);
-const ASKED: u32 = 3;
 /// How long to wait for a server that can take over, as limited by the pod's termination grace period.
 const SUCCESSION: Duration = Duration::from_secs(25);
 /// How long the proxies may take to drain.
 const IN_FLIGHT: Duration = Duration::from_secs(10);
-/// The delay after an API server error.
-const PAUSE: Duration = Duration::from_millis(500);
 /// How long a report waits for a fresh observation. This is less than the caller's timeout.
 const REPORTED: Duration = Duration::from_millis(250);
 /// The poll interval while waiting for a server that can take over.
@@ -159,7 +153,7 @@ impl UnsealerApi {
     /// stop without failing a request, or when the grace period allows no more waiting.
     async fn drained(&self) -> HttpResponse {
         let Some(begun) = self.begun.get() else { return probes::word("it has not started yet") };
-        if !self.goes(&begun.api).await {
+        if !termination::is_terminating(&begun.api, &termination::own(&self.pod)).await {
             return probes::word("the pod is not known to be terminating");
         }
         if !self.can_hand_over(begun).await {
@@ -171,26 +165,6 @@ impl UnsealerApi {
             warn!("{} did not hold requests within {IN_FLIGHT:?}", missing.join(", "));
         }
         probes::word("nothing is in flight")
-    }
-
-    /// Asks the API server whether the pod is being deleted, because the hook's endpoint is unauthenticated.
-    async fn goes(&self, api: &Api) -> bool {
-        let pod = Reference::within(POD, self.pod.names.namespace(), self.pod.server.as_str());
-        for _ in 0..ASKED {
-            match timeout(ASKING, api.get(&pod)).await {
-                Ok(Ok(pod)) => {
-                    return pod.is_some_and(|pod| pod["metadata"]["deletionTimestamp"].is_string());
-                }
-                Ok(Err(error)) => {
-                    warn!("{error}");
-                    sleep(PAUSE).await;
-                }
-                Err(_) => {
-                    warn!("cannot check whether the pod is terminating: timed out after {ASKING:?}")
-                }
-            }
-        }
-        false
     }
 
     /// Waits until this server is the leader and another one, if there is any, can take over. Returns `false` if it is

@@ -21,11 +21,11 @@ use vaultyard_plan::versions;
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed, refused};
 use vaultyard_runtime::progress::Progress;
-use vaultyard_runtime::restore_test;
 use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::snapshots::pieces;
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{self, SystemClock};
+use vaultyard_runtime::{repair, restore_test};
 use vaultyard_snapshots::file::{Header, Unlocked};
 use vaultyard_target_local::server_files;
 use vaultyard_vault::Client;
@@ -61,11 +61,21 @@ pub fn loss_is_noted(known: &LocalState) -> bool {
     known.state.paths().recovery().exists()
 }
 
+/// What a restore does with the servers' current data.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum CurrentData {
+    /// Move it to [`repair::COPY`], because it may have writes that no snapshot has.
+    SetAside,
+    /// Delete it.
+    Discard,
+}
+
 /// Restores a snapshot into the first server. The cluster must be stopped.
 pub async fn run(
     (known, key_storage): (&LocalState, &KeyStorage),
     ring: &KeyRing,
     (header, unlocked): (Header, Unlocked<BufReader<File>>),
+    current: CurrentData,
     stops: &mut Stops,
     progress: &Progress,
 ) -> Result<(), Failure> {
@@ -91,6 +101,12 @@ pub async fn run(
     };
     let (state_and_version, how) = ((known, version), Signal::Terminate);
     let restored = with_server(state_and_version, site, how, (stops, progress), work).await?;
+    if current == CurrentData::SetAside {
+        for server in &known.layout.servers {
+            let data = paths.server(&server.name).data();
+            repair::set_aside(&data).map_err(cannot("move", &data))?;
+        }
+    }
     let (first, others) = (&known.layout.servers[0], &known.layout.servers[1..]);
     // The others hold another cluster's data. Until the first server is the leader, they would form a majority that
     // rejects the keys, and `up` would fail.

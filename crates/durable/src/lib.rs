@@ -106,6 +106,14 @@ pub fn remove(path: &Path) -> io::Result<()> {
     }
 }
 
+/// Removes a directory and its contents, if it exists.
+///
+/// # Errors
+/// Fails if the directory exists but cannot be removed.
+pub fn remove_folder(path: &Path) -> io::Result<()> {
+    absent(fs::remove_dir_all(path)).map(drop)
+}
+
 /// Reads a file. Returns `None` if it does not exist.
 ///
 /// # Errors

@@ -10,7 +10,7 @@ use vaultyard_engine::watcher::Looks;
 use vaultyard_model::{ServerName, Version};
 use vaultyard_plan::repair::RepairStep;
 
-pub use self::files::{COPY, RaftFiles};
+pub use self::files::{COPY, RaftFiles, set_aside};
 use crate::failure::{Failure, Kind};
 
 /// How long a step in a serving cluster waits for the other servers, which may still be catching up.

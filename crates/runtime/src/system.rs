@@ -8,7 +8,6 @@ use std::process::{Child, Command};
 use std::sync::LazyLock;
 
 use jiff::Timestamp;
-use vaultyard_durable::absent;
 use vaultyard_model::cluster::Proxy;
 use vaultyard_model::port::clock::{Clock, Random};
 use vaultyard_target_local::Spawner;
@@ -108,7 +107,7 @@ pub fn variable(name: &str) -> Option<String> {
 
 /// Removes a directory recursively, if it exists.
 pub fn remove_folder(folder: &Path) -> Result<(), Failure> {
-    absent(std::fs::remove_dir_all(folder)).map(drop).map_err(cannot("remove", folder))
+    vaultyard_durable::remove_folder(folder).map_err(cannot("remove", folder))
 }
 
 /// Reads a file as text.

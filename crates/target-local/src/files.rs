@@ -1,15 +1,8 @@
-//! File helpers: removing directories and reading the end of a file.
+//! Reads the end of a file.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
-
-use vaultyard_durable::absent;
-
-/// Removes a directory recursively, if it exists.
-pub(crate) fn remove_folder(path: &Path) -> io::Result<()> {
-    absent(std::fs::remove_dir_all(path)).map(|_| ())
-}
 
 /// Returns up to `most` bytes from the end of a file as text, skipping the first `from` bytes.
 pub(crate) fn tail(path: &Path, from: u64, most: u64) -> io::Result<String> {

@@ -9,8 +9,8 @@ use vaultyard_durable as durable;
 use vaultyard_model::observed::DAMAGED_STORAGE;
 use vaultyard_model::{Secret, ServerName};
 
+use crate::fence;
 use crate::state::paths::ServerFolder;
-use crate::{fence, files};
 
 /// The mode of certificates, which are not secret. The directory is private regardless.
 const PUBLIC: u32 = 0o644;
@@ -161,7 +161,7 @@ pub fn check(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFil
         .open(folder.audit())
         .map_err(|source| ServerFilesError::Audit { path: folder.audit(), source })?;
     // Finish an interrupted removal.
-    files::remove_folder(&folder.removed_data())
+    durable::remove_folder(&folder.removed_data())
         .map_err(ServerFilesError::unusable(folder.removed_data()))?;
     own_data(folder, server)
 }
@@ -201,7 +201,7 @@ fn own_data(folder: &ServerFolder, server: &ServerName) -> Result<(), ServerFile
 /// [`ServerFilesError::Unusable`]; the call can be repeated.
 pub fn remove_data(folder: &ServerFolder) -> Result<(), ServerFilesError> {
     let (data, removed) = (folder.data(), folder.removed_data());
-    let clear = || files::remove_folder(&removed);
+    let clear = || durable::remove_folder(&removed);
     clear().map_err(ServerFilesError::unusable(removed.clone()))?;
     match durable::rename(&data, &removed) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),

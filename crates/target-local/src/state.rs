@@ -15,7 +15,6 @@ use vaultyard_durable as durable;
 use vaultyard_model::port::rollout::VersionChange;
 use vaultyard_model::{ClusterName, ServerName};
 
-use crate::files;
 use crate::lock::{Lock, LockError};
 use paths::Paths;
 use record::{Network, Record, ReplicasFile};
@@ -267,7 +266,7 @@ impl StateDirectory {
     /// [`StateError`] if the files cannot be removed.
     pub fn remove_server(&self, server: &ServerName) -> Result<(), StateError> {
         let path = self.paths.server(server).path().to_owned();
-        files::remove_folder(&path).map_err(|source| StateError::Unusable { path, source })
+        durable::remove_folder(&path).map_err(|source| StateError::Unusable { path, source })
     }
 
     /// Returns the last applied document.
@@ -326,7 +325,7 @@ impl StateDirectory {
     pub fn destroy(self, keys_elsewhere: Option<&Path>, lock: Lock) -> Result<(), StateError> {
         let paths = &self.paths;
         let unusable = |path: PathBuf| |source| StateError::Unusable { path, source };
-        files::remove_folder(&paths.servers()).map_err(unusable(paths.servers()))?;
+        durable::remove_folder(&paths.servers()).map_err(unusable(paths.servers()))?;
         if let Some(folder) = keys_elsewhere {
             remove_where(folder, is_key_object)?;
             remove_where(folder, |name| is_object("owner-", name))?;
@@ -340,7 +339,7 @@ impl StateDirectory {
             paths.binaries(),
         ];
         for path in folders {
-            files::remove_folder(&path).map_err(unusable(path))?;
+            durable::remove_folder(&path).map_err(unusable(path))?;
         }
         remove_where(paths.root(), is_half_written)?;
         let ours = [

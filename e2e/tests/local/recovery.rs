@@ -104,6 +104,8 @@ fn one_server_is_replaced_and_lost_quorum_is_recovered_or_restored() {
     let why = cluster.home().run(&["why"]).done();
     assert!(why.contains("predates the recovery"), "{why}");
     let _ = cluster.home().run(&["snapshot", "restore", &snapshot, "--yes", "vault"]).done();
+    let kept = format!("servers/{}/data.before-recovery/vault.db", others[0]);
+    assert!(cluster.home().state().join(kept).exists());
     let cluster = Cluster::from_parts(cluster.crash(), &[]);
     assert_eq!(with_token(&cluster, "bao kv get secret/last").code, Some(2));
 }

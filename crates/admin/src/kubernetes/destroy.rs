@@ -178,7 +178,7 @@ pub(super) async fn remove(
         {
             delete_claim(api, names, &Reference::within(kind, namespace, &name), progress).await?;
         }
-        progress.done("the servers' volumes are deleted");
+        progress.done("the servers' volumes are deleted, unless their reclaim policy is Retain");
     }
     for lease in controllers::objects(names) {
         delete(api, &Reference::within(LEASE, operations, &lease), progress).await?;

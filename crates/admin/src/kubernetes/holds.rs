@@ -11,9 +11,8 @@ use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_target_kubernetes::Api;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 
+use super::Kubernetes;
 use super::check::observe::seen;
-use super::connect::ClusterHandle;
-use super::{Kubernetes, protection};
 use crate::Result;
 use crate::holds::{self as shared, HoldKind, HoldStore};
 
@@ -42,11 +41,6 @@ impl HoldStore for Kubernetes {
             }
             HoldKind::Pause => cluster.annotate(PAUSED, text.as_deref()).await,
         }
-    }
-
-    async fn refuse_protected(&self) -> Result<()> {
-        let ClusterHandle { api, names } = self.cluster().await?;
-        protection::by_hand(api, names).await
     }
 
     async fn live_status(&self) -> Result<Option<Status>> {

@@ -18,11 +18,11 @@ use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::kind::{POD, VOLUME_CLAIM};
 
+use super::Kubernetes;
 use super::connect::ClusterHandle;
 use super::destroy::delete_any;
-use super::{Kubernetes, protection};
 use crate::repair::ServerAdmin;
-use crate::{ClusterAdmin, Result};
+use crate::{ClusterAdmin, Guarded, Result};
 
 /// How long a running unsealer takes at most to claim an operation.
 const CLAIM_TIMEOUT: Duration = Duration::from_secs(10);
@@ -32,11 +32,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[async_trait(?Send)]
 impl ServerAdmin for Kubernetes {
-    async fn refuse_if_protected(&self) -> Result<()> {
-        let ClusterHandle { api, names } = self.cluster().await?;
-        protection::by_hand(api, names).await
-    }
-
     async fn observe_servers(&self) -> Result<Status> {
         self.status().await
     }

@@ -10,9 +10,9 @@ use vaultyard_runtime::snapshots::named;
 
 use super::Kubernetes;
 use super::operations::WHY;
-use crate::repair::{self, ServerAdmin, recover};
+use crate::repair::{self, recover};
 use crate::wait::until_ready;
-use crate::{RestorePlan, Result};
+use crate::{Guarded, RestorePlan, Result};
 
 pub(super) async fn plan(
     kubernetes: &Kubernetes,

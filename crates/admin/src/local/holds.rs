@@ -74,10 +74,6 @@ impl HoldStore for Local {
         prepare::end_leftovers(state.paths(), &HandoverState::default(), &Progress::quiet()).await
     }
 
-    async fn refuse_protected(&self) -> Result<()> {
-        self.guard()
-    }
-
     async fn live_status(&self) -> Result<Option<Status>> {
         match self.control()?.status().await {
             Err(AskError::NotRunning(_)) => Ok(None),

@@ -105,6 +105,7 @@ pub(super) async fn restore(
         (&known, &key_storage),
         &ring,
         (header, unlocked),
+        recovery::CurrentData::SetAside,
         &mut Stops::listen()?,
         progress,
     )

@@ -85,8 +85,8 @@ async fn replace_data(
     let opened = unlock(&repository, &name, cluster, keys, &*key_storage.encryption).await;
     let old = LocalState { document: request.document.clone(), ..known.clone() };
     let mut stops = Stops::listen()?;
-    recovery::run((&old, key_storage), &ring, opened.map_err(not_intact)?, &mut stops, progress)
-        .await?;
+    let (opened, current) = (opened.map_err(not_intact)?, recovery::CurrentData::Discard);
+    recovery::run((&old, key_storage), &ring, opened, current, &mut stops, progress).await?;
     recovery::declare_rollback(&old, &restore.record(backup, SystemClock.now()))?;
     progress
         .done(format!("{cluster} has version {} and the data of {:.0}", restore.to, restore.taken));

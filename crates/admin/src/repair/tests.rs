@@ -41,11 +41,14 @@ impl Fake {
 }
 
 #[async_trait(?Send)]
-impl ServerAdmin for Fake {
+impl Guarded for Fake {
     async fn refuse_if_protected(&self) -> Result<()> {
         Ok(())
     }
+}
 
+#[async_trait(?Send)]
+impl ServerAdmin for Fake {
     async fn observe_servers(&self) -> Result<Status> {
         let server = |(ordinal, presence): (usize, &Presence)| {
             let responds = !matches!(presence, Unreachable | Damaged);

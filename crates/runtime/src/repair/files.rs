@@ -1,11 +1,13 @@
 //! The changes that repair steps make to a server's raft data. Each is atomic and can be repeated.
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use rustix::fs::{SeekFrom, seek};
+use rustix::io::Errno;
 use serde_json::json;
-use vaultyard_durable::{self as durable, absent};
+use vaultyard_durable::{self as durable, absent, remove_folder};
 use vaultyard_model::ServerName;
 use vaultyard_plan::repair::RepairStep;
 
@@ -31,12 +33,12 @@ impl RaftFiles {
     /// Copies the data to [`COPY`], replacing an earlier copy. The server keeps running: without quorum it commits
     /// nothing.
     pub async fn copy(&self) -> Result<(), Failure> {
-        let (data, copy) = (self.data.clone(), self.copy_directory());
+        let (data, copy) = (self.data.clone(), self.data.with_file_name(COPY));
         let work = move || {
             let partial = copy.with_extension("partial");
-            remove_directory(&partial)?;
-            copy_directory(&data, &partial).inspect_err(|_| drop(remove_directory(&partial)))?;
-            remove_directory(&copy)?;
+            remove_folder(&partial)?;
+            copy_directory(&data, &partial).inspect_err(|_| drop(remove_folder(&partial)))?;
+            remove_folder(&copy)?;
             durable::rename(&partial, &copy)
         };
         let copied = tokio::task::spawn_blocking(work).await.map_err(io::Error::other).flatten();
@@ -48,12 +50,7 @@ impl RaftFiles {
     /// Makes the changes of a step. The server must be stopped.
     pub fn edit(&self, step: RepairStep) -> io::Result<()> {
         match step {
-            // An empty directory must not replace the data that an interrupted recovery has moved aside.
-            RepairStep::Fence if self.has_data() => {
-                remove_directory(&self.copy_directory())?;
-                durable::rename(&self.data, &self.copy_directory())?;
-                durable::make_private_folder(&self.data)
-            }
+            RepairStep::Fence => set_aside(&self.data),
             // The server reads this file when it is unsealed, and deletes it
             // (<https://openbao.org/docs/concepts/integrated-storage/#manual-recovery-using-peersjson>).
             RepairStep::Promote => {
@@ -67,26 +64,27 @@ impl RaftFiles {
             // vault.db is also raft's snapshot, so the leader sends only the entries that follow it.
             RepairStep::TrimLog => durable::remove(&self.data.join("raft/raft.db")),
             RepairStep::Wipe => {
-                remove_directory(&self.copy_directory())?;
-                absent(durable::rename(&self.data, &self.copy_directory()))?;
+                let removed = self.data.with_extension("removed");
+                remove_folder(&removed)?;
+                absent(durable::rename(&self.data, &removed))?;
                 durable::make_private_folder(&self.data)?;
-                remove_directory(&self.copy_directory())
+                remove_folder(&removed)
             }
-            RepairStep::Fence | RepairStep::Copy | RepairStep::HandOver => Ok(()),
+            RepairStep::Copy | RepairStep::HandOver => Ok(()),
         }
-    }
-
-    fn has_data(&self) -> bool {
-        ["vault.db", "raft"].iter().any(|name| self.data.join(name).exists())
-    }
-
-    fn copy_directory(&self) -> PathBuf {
-        self.data.with_file_name(COPY)
     }
 }
 
-fn remove_directory(directory: &Path) -> io::Result<()> {
-    absent(fs::remove_dir_all(directory)).map(drop)
+/// Moves a stopped server's data directory to [`COPY`], and leaves it empty.
+pub fn set_aside(data: &Path) -> io::Result<()> {
+    // An empty directory must not replace the data that an interrupted recovery has moved aside.
+    if !["vault.db", "raft"].iter().any(|name| data.join(name).exists()) {
+        return Ok(());
+    }
+    let copy = data.with_file_name(COPY);
+    remove_folder(&copy)?;
+    durable::rename(data, &copy)?;
+    durable::make_private_folder(data)
 }
 
 fn copy_directory(from: &Path, to: &Path) -> io::Result<()> {
@@ -103,12 +101,32 @@ fn copy_file(from: &Path, to: &Path) -> io::Result<()> {
     let modified = || fs::metadata(from)?.modified();
     for _ in 0..ATTEMPTS {
         let before = modified()?;
-        fs::copy(from, to)?;
+        let copy = copy_sparse(from, to)?;
         if modified()? == before {
-            return File::open(to)?.sync_all();
+            return copy.sync_all();
         }
     }
     Err(io::Error::other(format!("{} keeps changing", from.display())))
+}
+
+/// Copies a file without filling its holes. Raft's files grow in steps of 16 MiB, most of which is never written.
+fn copy_sparse(from: &Path, to: &Path) -> io::Result<File> {
+    let (mut from, mut to) = (File::open(from)?, File::create(to)?);
+    let metadata = from.metadata()?;
+    to.set_permissions(metadata.permissions())?;
+    to.set_len(metadata.len())?;
+    let mut end = 0;
+    loop {
+        let start = match seek(&from, SeekFrom::Data(end)) {
+            // There is no data after this offset (lseek(2)).
+            Err(Errno::NXIO) => return Ok(to),
+            start => start?,
+        };
+        end = seek(&from, SeekFrom::Hole(start))?;
+        seek(&from, SeekFrom::Start(start))?;
+        seek(&to, SeekFrom::Start(start))?;
+        io::copy(&mut (&mut from).take(end - start), &mut to)?;
+    }
 }
 
 #[cfg(test)]
@@ -140,13 +158,29 @@ mod tests {
     }
 
     #[test]
-    fn fenced_data_is_kept_until_the_server_is_wiped() {
+    fn a_file_with_holes_is_copied_exactly() {
+        use std::os::unix::fs::FileExt;
+        let root = tempfile::tempdir().unwrap();
+        let [from, to] = ["from", "to"].map(|name| root.path().join(name));
+        let file = File::create(&from).unwrap();
+        file.set_len(3 << 20).unwrap();
+        for offset in [5_000, 1 << 20] {
+            file.write_all_at(b"data", offset).unwrap();
+        }
+        copy_file(&from, &to).unwrap();
+        assert!(fs::read(from).unwrap() == fs::read(to).unwrap());
+    }
+
+    #[test]
+    fn fenced_data_outlives_a_repeated_fence_and_a_wipe() {
         let root = tempfile::tempdir().unwrap();
         let files = server(root.path());
         files.edit(RepairStep::Fence).unwrap();
         files.edit(RepairStep::Fence).unwrap();
-        assert!(!files.has_data() && root.path().join(COPY).join("vault.db").exists());
+        assert_eq!(fs::read_dir(&files.data).unwrap().count(), 0);
+        fs::write(files.data.join("vault.db"), "rejoined").unwrap();
         files.edit(RepairStep::Wipe).unwrap();
-        assert!(files.data.exists() && !root.path().join(COPY).exists());
+        assert_eq!(fs::read_dir(&files.data).unwrap().count(), 0);
+        assert_eq!(fs::read(root.path().join(COPY).join("vault.db")).unwrap(), b"secrets");
     }
 }

@@ -8,7 +8,6 @@ use vaultyard_model::ServerName;
 use vaultyard_model::observed::DAMAGED_STORAGE;
 use vaultyard_render::server_configuration::reported_again;
 
-use super::host::remove;
 use super::paths::Paths;
 
 /// Why a server's files cannot be prepared.
@@ -117,11 +116,11 @@ pub fn discard_once(paths: &Paths, snapshot: &[u8]) -> Result<(), FilesError> {
     if durable::read(&record).map_err(at(&record))?.as_deref() == Some(snapshot) {
         return Ok(());
     }
-    remove(&removed).map_err(at(&removed))?;
+    durable::remove_folder(&removed).map_err(at(&removed))?;
     if data.exists() {
         durable::rename(&data, &removed).map_err(at(&data))?;
     }
-    remove(&removed).map_err(at(&removed))?;
+    durable::remove_folder(&removed).map_err(at(&removed))?;
     durable::replace(&record, snapshot, durable::PRIVATE).map_err(at(&record))
 }
 

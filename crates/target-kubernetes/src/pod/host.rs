@@ -11,8 +11,8 @@ use rustix::process::Signal as Kernel;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
+use vaultyard_durable as durable;
 use vaultyard_durable::growing::{self, Limit};
-use vaultyard_durable::{self as durable, absent};
 use vaultyard_model::ServerName;
 use vaultyard_model::observed::{Exit, LastEnd, ProcessSeen};
 use vaultyard_model::port::clock::Clock;
@@ -176,7 +176,7 @@ impl PodHost {
         loop {
             self.kill().await?;
             let moved = self.with_files(REMOVE, |paths| {
-                remove(&paths.removed())?;
+                durable::remove_folder(&paths.removed())?;
                 if paths.data().exists() {
                     fs::rename(paths.data(), paths.removed())?;
                     return Ok(true);
@@ -252,10 +252,6 @@ impl PodHost {
     }
 }
 
-pub(super) fn remove(folder: &std::path::Path) -> io::Result<()> {
-    absent(fs::remove_dir_all(folder)).map(drop)
-}
-
 #[async_trait]
 impl Host for PodHost {
     fn process(&self) -> ProcessSeen {
@@ -305,7 +301,7 @@ impl Host for PodHost {
         warn!(server = %self.server, "removing the server's data: {why}");
         self.take_data_away().await?;
         self.with_files(REMOVE, |paths| {
-            remove(&paths.removed())?;
+            durable::remove_folder(&paths.removed())?;
             durable::make_private_folder(&paths.data())
         })
         .await

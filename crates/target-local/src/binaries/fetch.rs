@@ -14,7 +14,6 @@ use vaultyard_model::{Software, Version};
 use super::known::{self, KnownPackage};
 use super::wheel;
 pub use super::wheel::WheelError;
-use crate::files;
 use crate::lock::{Lock, LockError};
 
 /// The interval between progress reports.
@@ -180,7 +179,7 @@ impl Workshop {
             }
             Err(held) => return Err(FetchError::Busy(held)),
         };
-        files::remove_folder(&folder).map_err(unusable(&folder))?;
+        durable::remove_folder(&folder).map_err(unusable(&folder))?;
         durable::make_private_folder(&folder).map_err(unusable(&folder))?;
         let workshop = Self { folder, _lock: lock };
         for path in [workshop.arrived(), workshop.arriving()] {
@@ -208,7 +207,7 @@ impl Workshop {
 
 impl Drop for Workshop {
     fn drop(&mut self) {
-        if let Err(error) = files::remove_folder(&self.folder) {
+        if let Err(error) = durable::remove_folder(&self.folder) {
             tracing::warn!(%error, folder = %self.folder.display(), "cannot remove the download directory");
         }
     }
