@@ -112,7 +112,7 @@ impl Capabilities {
         *self = *self | capability.into();
     }
 
-    /// Returns the members.
+    /// Returns an iterator over the capabilities in the set.
     pub fn iter(self) -> impl Iterator<Item = Capability> {
         Capability::all().filter(move |capability| self.contains(*capability))
     }

@@ -22,14 +22,14 @@ use std::time::Duration;
 use async_trait::async_trait;
 use vaultyard_api::Status;
 use vaultyard_certificates::tls::client_config;
-use vaultyard_daemon::control::client::Control;
+use vaultyard_daemon::control::client::{AskError, Control};
 use vaultyard_daemon::login::{self, LoggedIn};
 use vaultyard_daemon::state::{self, LocalState};
 use vaultyard_daemon::{change, document, snapshots};
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
 use vaultyard_runtime::document::Document;
-use vaultyard_runtime::failure::failed;
+use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
@@ -93,6 +93,14 @@ impl Local {
 
 fn has_cluster(directory: &Path) -> bool {
     directory.join("state.json").exists()
+}
+
+/// Converts the error of an operation that only a running cluster supports.
+fn needs_up(error: AskError) -> Failure {
+    match error {
+        AskError::NotRunning(_) => failed(error).hint("start it with `vaultyard up --detach`"),
+        _ => failed(error),
+    }
 }
 
 /// Returns the status after a short pause.

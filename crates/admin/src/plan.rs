@@ -58,8 +58,8 @@ impl RestorePlan {
         } else if *offline {
             format!(
                 "No server has data of the cluster \"{cluster}\". This stops the servers and restores the snapshot \
-                 {snapshot} on the first one. Everything written after {taken} is lost, and any data of another \
-                 cluster on these servers is deleted."
+                 {snapshot} on the first one. Everything written after {taken} is lost. Any other data on these \
+                 servers is moved to {COPY} on one machine, and deleted on Kubernetes."
             )
         } else {
             format!(

@@ -13,7 +13,9 @@ use vaultyard_vault::{Client, Login};
 
 use crate::kubernetes::{self, Kubernetes};
 use crate::local::Local;
+use crate::repair::ServerAdmin;
 use crate::secret_restore::{self, KvClient};
+use crate::wait::unless_sealed;
 use crate::{Guarded, Result, SecretRestorePlan};
 
 /// An isolated, temporary copy of a snapshot.
@@ -98,6 +100,16 @@ impl SnapshotAdmin {
         progress: &Progress,
     ) -> Result<SecretRestorePlan> {
         secret_restore::check_path(path)?;
+        // Opening the snapshot takes long, so first check that the cluster can be written to.
+        self.guard().await?;
+        let status = unless_sealed(match self {
+            Self::Local(local) => local.observe_servers().await?,
+            Self::Kubernetes(at) => at.observe_servers().await?,
+        })?;
+        if let Some(lost) = status.lost_quorum() {
+            let what = format!("cannot restore {path}: {}", lost.message);
+            return Err(Failure::text(Kind::Refused, what));
+        }
         let plan = async |snapshot: &OpenSnapshot| {
             let SnapshotAccess { address, roots, copy, .. } = &snapshot.access;
             let tls = identities::anonymous(roots)?;

@@ -178,7 +178,7 @@ Examples:
     Pause(holds::Pause),
     /// Resume automation after `pause`
     Resume(holds::Resume),
-    /// Write an archive with status, documents, versions, events, logs and metrics, and no secrets
+    /// Archive the status, documents, versions, events, logs and metrics, excluding secrets
     #[command(after_help = "\
 Works while the cluster is stopped, sealed or without quorum, and lists what it cannot collect. Prints the \
 path of the archive, which only you can read.
@@ -535,8 +535,8 @@ pub(crate) struct BeforeVersion {
 /// Arguments of `render`.
 #[derive(Args)]
 pub(crate) struct Render {
-    /// The cluster document or pipeline. A systemd unit reads it from this path [default for a unit:
-    /// /etc/vaultyard/NAME.yaml, where NAME is the cluster that was last started]
+    /// The cluster document or pipeline file. A generated systemd unit refers to this path [default
+    /// for systemd units: /etc/vaultyard/NAME.yaml, where NAME is the most recently started cluster]
     #[arg(long, short, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
     /// Print the systemd template unit vaultyard@.service: vaultyard@NAME runs the cluster declared

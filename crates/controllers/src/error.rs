@@ -76,7 +76,7 @@ pub enum ControllerError {
     #[error("the snapshot is on the volume of {0}, which is no longer the leader")]
     SnapshotElsewhere(String),
     /// A snapshot cannot be imported into a cluster that has data.
-    #[error("the cluster already has data")]
+    #[error("cannot import the snapshot: the cluster already has data")]
     HasData,
     /// Not all servers are known to be empty.
     #[error("not all servers reported within {0:?} that they have no data")]

@@ -189,7 +189,7 @@ impl Supervisor {
 
     /// Executes a command on a running server. Returns the reason if the process exited as a result.
     async fn obey(
-        &self,
+        &mut self,
         received: Option<(Command, Reply)>,
         running: &dyn Running,
         started: Instant,
@@ -263,15 +263,16 @@ impl Supervisor {
         }
     }
 
-    async fn edit(&self, edit: Edit) -> Result<(), HostError> {
+    async fn edit(&mut self, edit: Edit) -> Result<(), HostError> {
         // An earlier exit, such as one for damaged storage, says nothing about the changed data.
         self.last_end.send_replace(None);
+        self.times = 0;
         let edited = tokio::task::spawn_blocking(edit).await.map_err(io::Error::other).flatten();
         edited.map_err(|error| self.error("change the data of", &error.to_string()))
     }
 
     /// Executes a command while no process runs. Returns whether to start one, if the command decides that.
-    async fn obey_without_process(&self, received: Option<(Command, Reply)>) -> Option<bool> {
+    async fn obey_without_process(&mut self, received: Option<(Command, Reply)>) -> Option<bool> {
         let Some((command, answer)) = received else { return Some(false) };
         let (result, go_on) = match command {
             Command::Reload => (Err(self.error("reload", "its process has exited")), None),

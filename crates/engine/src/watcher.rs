@@ -42,7 +42,7 @@ const BUSY: Duration = Duration::from_millis(25);
 /// The backoff divisor: the interval is the time since the last change divided by this.
 const LOOKS: u32 = 20;
 
-/// The watcher's inputs and outputs. Call [`run`](Self::run) on a task.
+/// Monitors the servers and publishes the cluster status. Spawn [`run`](Self::run) as a task.
 pub struct Watcher {
     /// The desired state.
     pub cluster: watch::Receiver<Cluster>,
@@ -99,7 +99,7 @@ impl Watcher {
             let mut seen = self.observe(&history, began).await;
             reached.note(&mut seen);
             let cluster = self.cluster.borrow().clone();
-            history = history.after(&seen, usize::from(cluster.servers.replicas.quorum()));
+            history = history.after(&seen);
             let busy_mending = mending.as_ref().is_some_and(|task| !task.is_finished());
             let remedy = watchdog::remedy(&seen, &history, cluster.servers.time_limit());
             let holds = self.holds.borrow_and_update().clone();

@@ -57,8 +57,8 @@ pub enum ExportError {
     },
     /// One recipient could unseal a server alone.
     #[error(
-        "with {shares} shares for {recipients} recipients, one recipient gets {each}, and {threshold} \
-         unseal a server: add more recipients, or allow it with --allow-threshold"
+        "cannot export {shares} shares to {recipients} recipients: one recipient would get {each}, enough to \
+         unseal a server (threshold: {threshold}); add more recipients, or pass --allow-threshold"
     )]
     Threshold {
         /// The number of shares to export.

@@ -15,7 +15,7 @@ pub struct ParsedShares {
     pub threshold: Option<u8>,
 }
 
-/// Why the input cannot be used.
+/// An error returned when parsing user-supplied unseal keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum WrittenError {
     /// The input contains no unseal key.

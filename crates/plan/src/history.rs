@@ -48,8 +48,9 @@ pub struct Process {
 impl History {
     /// Returns the history after one more round.
     #[must_use]
-    pub fn after(mut self, seen: &Observed, quorum: usize) -> Self {
-        let leaderless = seen.leader().is_none() && seen.unsealed() >= quorum;
+    pub fn after(mut self, seen: &Observed) -> Self {
+        // Servers that the document no longer declares still vote until they are removed.
+        let leaderless = seen.leader().is_none() && seen.unsealed() > seen.servers.len() / 2;
         self.leaderless_since = leaderless.then(|| self.leaderless_since.unwrap_or(seen.uptime));
         // A server that was just unsealed may be the only voter of a new or restored cluster, and about to elect itself.
         let since = self.without_quorum_since.filter(|_| seen.unsealed() <= self.unsealed);
@@ -145,7 +146,7 @@ mod tests {
             for (server, state) in seen.servers.values_mut().zip(states) {
                 (server.health.as_mut().unwrap().state, server.raft) = (state, None);
             }
-            history.after(&seen, 2)
+            history.after(&seen)
         };
         let starting = round(History::default(), State::Uninitialised, 0);
         let electing = round(round(starting, State::Standby, 40), State::Standby, 41);

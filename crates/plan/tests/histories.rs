@@ -186,7 +186,7 @@ proptest! {
                 };
                 witness.sees(&seen, wedged);
                 seen.probe = witness.probe(uptime);
-                history = history.after(&seen, QUORUM);
+                history = history.after(&seen);
                 if let Some(remedy) = remedy(&seen, &history, 1) {
                     witness.judges(&seen, &remedy);
                     history = history.after_remedy(&remedy, uptime);

@@ -94,7 +94,7 @@ async fn from_source(
             if !path.is_file() {
                 return Err(Failure::text(
                     Kind::BadInput,
-                    format!("there is no file {}", path.display()),
+                    format!("{} does not exist or is not a regular file", path.display()),
                 ));
             }
             let name = path.display().to_string();

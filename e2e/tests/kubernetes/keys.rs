@@ -9,7 +9,7 @@ use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
 /// The data key in a key store Secret.
 const OBJECT: &str = "object";
 /// The reasons for missing keys. The volume of the first initialised server records that keys existed.
-const GONE: [&str; 2] = ["the store holds no keys", "have disappeared from the store"];
+const GONE: [&str; 2] = ["the store holds no keys", "are missing from the key store"];
 
 /// Returns the current key store objects and the encryption key stored with them.
 #[track_caller]

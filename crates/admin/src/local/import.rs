@@ -29,7 +29,7 @@ impl Local {
         vaultyard_daemon::ownership::refuse_foreign(&document.cluster, &directory).await
     }
 
-    /// Creates a cluster with this data, without starting it. Returns the header of the stored keys.
+    /// Creates a cluster from a snapshot and its keys, without starting it. Returns the header of the stored keys.
     pub async fn import(
         &self,
         document: Document,

@@ -2,24 +2,20 @@
 
 use async_trait::async_trait;
 use vaultyard_api::{Repair, Status};
-use vaultyard_daemon::control::client::AskError;
 use vaultyard_durable as durable;
 use vaultyard_plan::repair::RepairStep;
-use vaultyard_runtime::failure::{cannot, failed};
+use vaultyard_runtime::failure::cannot;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_target_local::state::paths::REPAIR_JOURNAL;
 
-use super::Local;
+use super::{Local, needs_up};
 use crate::Result;
 use crate::repair::ServerAdmin;
 
 #[async_trait(?Send)]
 impl ServerAdmin for Local {
     async fn observe_servers(&self) -> Result<Status> {
-        self.control()?.status().await.map_err(|error| match error {
-            AskError::NotRunning(_) => failed(error).hint("start it with `vaultyard up --detach`"),
-            _ => failed(error),
-        })
+        self.control()?.status().await.map_err(needs_up)
     }
 
     async fn uses_raft(&self) -> Result<bool> {

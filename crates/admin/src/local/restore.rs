@@ -28,7 +28,7 @@ use vaultyard_snapshots::file::Unlocked;
 use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::verify::unlock;
 
-use super::{Local, poll, stop};
+use super::{Local, needs_up, poll, stop};
 use crate::RestorePlan;
 use crate::repair::recover;
 use crate::wait::until_ready;
@@ -51,7 +51,7 @@ pub(super) async fn plan(
             None => (is_lost(&known, &control).await?, None),
         },
         Err(AskError::NotRunning(_)) if recovery::loss_is_noted(&known) => (true, None),
-        Err(error) => return Err(failed(error)),
+        Err(error) => return Err(needs_up(error)),
     };
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
     let ring = key_storage.load_all(cluster).await?;

@@ -137,8 +137,7 @@ async fn look(
         let reported = reports::all(scene.addresses()).await;
         operations.write(object, &reported).await;
         let seen = scene.observed(&reported, began.elapsed());
-        let quorum = usize::from(cluster.servers.replicas.quorum());
-        history = history.after(&seen, quorum);
+        history = history.after(&seen);
         let keys = build_status::leader_report(&reported, &seen, &KEY_CHECK)
             .waiting
             .map(|lost| lost.reason);

@@ -7,7 +7,7 @@ use ssh_key::{HashAlg, LineEnding, PrivateKey, PublicKey, SshSig};
 use super::statement::{Statement, StatementError};
 use crate::canonical::Digest;
 
-/// The signature namespace. A signature for any other purpose, such as a commit, approves nothing.
+/// The SSH signature namespace for approvals. Signatures in other namespaces, such as `git`, are rejected.
 pub const NAMESPACE: &str = "vaultyard-approval";
 /// The maximum signature size: four times that of the largest supported RSA key.
 const MOST_BYTES: usize = 16 * 1024;

@@ -95,7 +95,7 @@ impl Source {
 /// Downloads the feeds that have changed. A failed feed does not affect the others.
 ///
 /// # Errors
-/// Returns [`UpdateError`] if no feed can be attempted.
+/// Returns [`UpdateError`] if the directory cannot be locked or the HTTP client cannot be created.
 pub async fn update(
     folder: &Path,
     feeds: &[Feed],

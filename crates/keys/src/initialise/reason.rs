@@ -110,9 +110,9 @@ pub enum Stuck {
     Trouble(String),
     /// The store has lost the keys of a cluster that is in use.
     #[error(
-        "the keys of {0} have disappeared from the store: the store was lost or rolled back, or \
-         another one is configured. Nothing is wiped. Restore the store from a backup or from older \
-         versions of its objects"
+        "the keys from initialisation {0} are missing from the key store: the store was lost or rolled \
+         back, or a different store is configured. No data was deleted. Restore the store from a backup \
+         or from older versions of its objects"
     )]
     StoreLost(Generation),
     /// The store has lost the intent of an initialisation.
@@ -140,9 +140,9 @@ pub enum Stuck {
     AnswerUnreadable(String),
     /// The servers share a bucket and were initialised, but the response was lost.
     #[error(
-        "the servers were initialised in the bucket {0}, but the response with the keys was lost. The bucket \
-         holds no data yet. Delete all its objects, then run `vaultyard down` and `vaultyard up`, because \
-         running servers remember that they were initialised"
+        "the servers were initialised in the bucket {0}, but the init response that contains the keys was \
+         lost. The bucket contains no user data yet. Delete all its objects, then run `vaultyard down` and \
+         `vaultyard up` to clear the servers' cached initialisation state"
     )]
     AnswerLost(String),
     /// The volume and the store record different initialisations.
@@ -158,8 +158,8 @@ pub enum Stuck {
     },
     /// Another server is initialised, and there are no keys.
     #[error(
-        "not initialised, because {} {} already initialised and the store holds no keys. Vaultyard \
-         never creates a second cluster. Restore the store, or correct spec.keys.store",
+        "cannot initialise the server: the store holds no keys, but {} {} already initialised, so this \
+         would create a second cluster. Restore the key store, or correct spec.keys.store",
         list(.0), if .0.len() == 1 { "is" } else { "are" }
     )]
     PeerInitialised(Vec<ServerName>),

@@ -20,7 +20,7 @@ impl Record {
     /// All record kinds.
     pub const ALL: [Self; 3] = [Self::Intent, Self::Answer, Self::Released];
 
-    /// The file name.
+    /// Returns the record's file name.
     pub fn file_name(self) -> &'static str {
         match self {
             Self::Intent => "intent.json",

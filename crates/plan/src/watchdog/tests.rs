@@ -54,11 +54,11 @@ fn a_leader_that_refuses_vaultyards_login_is_left_alone() {
 #[test]
 fn a_stopped_process_is_killed_after_its_timeout() {
     let mut seen = healthy();
-    let mut history = History::default().after(&seen, 2);
+    let mut history = History::default().after(&seen);
     seen.servers.get_mut(&name(1)).unwrap().health = Err("no answer".to_owned());
     for second in 0..=15 {
         seen.uptime = seconds(second);
-        history = history.after(&seen, 2);
+        history = history.after(&seen);
         let expected = (second == 15).then(|| (name(1), 101));
         let found = remedy(&seen, &history, 1).map(|remedy| (remedy.server, remedy.pid));
         assert_eq!(found, expected, "{second}");
@@ -70,11 +70,11 @@ fn a_new_process_does_not_inherit_the_old_ones_missed_probes() {
     let mut seen = healthy();
     let server = seen.servers.get_mut(&name(1)).unwrap();
     server.health = Err("no answer".to_owned());
-    let history = History::default().after(&seen, 2);
+    let history = History::default().after(&seen);
     seen.uptime = seconds(20);
     let server = seen.servers.get_mut(&name(1)).unwrap();
     server.process = ProcessSeen::Running { pid: 201, since: seen.at };
-    assert_eq!(remedy(&seen, &history.after(&seen, 2), 1), None);
+    assert_eq!(remedy(&seen, &history.after(&seen), 1), None);
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn without_a_leader_the_last_winner_is_restarted_first_and_then_the_others() {
     let mut ended = Vec::new();
     for second in 0..100 {
         seen.uptime = seconds(second);
-        history = history.after(&seen, 2);
+        history = history.after(&seen);
         if let Some(remedy) = remedy(&seen, &history, 1) {
             assert_eq!(remedy.signal, Signal::Terminate);
             ended.push((remedy.server.as_str().to_owned(), second));
@@ -124,7 +124,7 @@ fn without_a_quorum_no_server_is_restarted_for_lack_of_a_leader() {
     }
     let history = History { leaderless_since: Some(seconds(0)), ..History::default() };
     seen.uptime = seconds(100);
-    assert_eq!(remedy(&seen, &history.after(&seen, 2), 1), None);
+    assert_eq!(remedy(&seen, &history.after(&seen), 1), None);
 }
 
 #[test]
@@ -132,10 +132,10 @@ fn a_clock_change_triggers_no_remedy() {
     for jump in [-1_000, 1_000] {
         let mut seen = all_standby();
         seen.servers.get_mut(&name(1)).unwrap().health = Err("no answer".to_owned());
-        let history = History::default().after(&seen, 2);
+        let history = History::default().after(&seen);
         seen.at += jiff::SignedDuration::from_secs(jump);
         seen.uptime += seconds(1);
-        assert_eq!(remedy(&seen, &history.after(&seen, 2), 1), None);
+        assert_eq!(remedy(&seen, &history.after(&seen), 1), None);
     }
 }
 
@@ -153,7 +153,7 @@ fn first_remedy(
         seen.servers.get_mut(&name(0)).unwrap().usage = Some(usage);
         seen.uptime = seconds(second);
         script(&mut seen, second);
-        history = std::mem::take(&mut history).after(&seen, 2);
+        history = std::mem::take(&mut history).after(&seen);
         Some((remedy(&seen, &history, 1)?, second))
     })
 }
@@ -211,7 +211,7 @@ fn a_failing_leader_hands_over_once_and_only_to_a_healthy_quorum() {
     assert!(remedy.why.to_string().contains("failed to audit"));
     let history = History::default().after_remedy(&remedy, seconds(0));
     assert_eq!(first_remedy(history.clone(), healthy(), |_| false, fails), None);
-    assert!(history.after(&healthy(), 2).handed_over.is_empty());
+    assert!(history.after(&healthy()).handed_over.is_empty());
     let mut short = healthy();
     short.servers.get_mut(&name(2)).unwrap().health.as_mut().unwrap().state = State::Sealed;
     assert_eq!(first_remedy(History::default(), short, |_| false, fails), None);

@@ -100,7 +100,8 @@ impl Names {
         format!("{}-keep-keys", self.cluster_wide())
     }
 
-    /// The name of the StatefulSet, its ServiceAccount and its PodDisruptionBudget, and the prefix of its pod names.
+    /// Returns the StatefulSet name, which is also the ServiceAccount and PodDisruptionBudget name and the pod name
+    /// prefix.
     pub fn stateful_set(&self) -> &str {
         &self.cluster
     }

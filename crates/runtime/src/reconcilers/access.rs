@@ -45,7 +45,7 @@ pub fn settings(cluster: &Cluster, built_in: bool, client_authorities: &str) -> 
     }
 }
 
-/// The clients for one server that access setup needs.
+/// The API clients used to set up auth methods on one server.
 pub struct ServerClients {
     /// A client with Vaultyard's certificate.
     pub vaultyard: Arc<Client>,

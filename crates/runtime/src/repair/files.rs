@@ -30,15 +30,19 @@ pub struct RaftFiles {
 }
 
 impl RaftFiles {
-    /// Copies the data to [`COPY`], replacing an earlier copy. The server keeps running: without quorum it commits
-    /// nothing.
+    /// Copies the data to [`COPY`]. The server keeps running: without quorum it commits nothing.
     pub async fn copy(&self) -> Result<(), Failure> {
         let (data, copy) = (self.data.clone(), self.data.with_file_name(COPY));
         let work = move || {
             let partial = copy.with_extension("partial");
             remove_folder(&partial)?;
             copy_directory(&data, &partial).inspect_err(|_| drop(remove_folder(&partial)))?;
-            remove_folder(&copy)?;
+            let modified = |folder: &Path| fs::metadata(folder.join("vault.db"))?.modified();
+            match (modified(&copy), modified(&data)) {
+                // An interrupted recovery has copied the same data.
+                (Ok(copied), Ok(written)) if copied > written => remove_folder(&copy)?,
+                _ => keep_earlier(&copy)?,
+            }
             durable::rename(&partial, &copy)
         };
         let copied = tokio::task::spawn_blocking(work).await.map_err(io::Error::other).flatten();
@@ -82,9 +86,16 @@ pub fn set_aside(data: &Path) -> io::Result<()> {
         return Ok(());
     }
     let copy = data.with_file_name(COPY);
-    remove_folder(&copy)?;
+    keep_earlier(&copy)?;
     durable::rename(data, &copy)?;
     durable::make_private_folder(data)
+}
+
+/// Renames the copy of an earlier recovery, if there is one, by appending the first unused number.
+fn keep_earlier(copy: &Path) -> io::Result<()> {
+    let mut names = (1..).map(|number: u32| copy.with_added_extension(number.to_string()));
+    let unused = names.find(|name| !name.exists()).unwrap_or_default();
+    absent(durable::rename(copy, &unused)).map(drop)
 }
 
 fn copy_directory(from: &Path, to: &Path) -> io::Result<()> {
@@ -131,6 +142,8 @@ fn copy_sparse(from: &Path, to: &Path) -> io::Result<File> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::{Duration, UNIX_EPOCH};
+
     use super::*;
 
     fn server(root: &Path) -> RaftFiles {
@@ -182,5 +195,20 @@ mod tests {
         files.edit(RepairStep::Wipe).unwrap();
         assert_eq!(fs::read_dir(&files.data).unwrap().count(), 0);
         assert_eq!(fs::read(root.path().join(COPY).join("vault.db")).unwrap(), b"secrets");
+    }
+
+    #[tokio::test]
+    async fn a_later_recovery_keeps_earlier_copies_but_a_resumed_one_adds_none() {
+        let root = tempfile::tempdir().unwrap();
+        server(root.path()).edit(RepairStep::Fence).unwrap();
+        let files = server(root.path());
+        let written = |folder: &Path, time| File::open(folder.join("vault.db"))?.set_modified(time);
+        written(&root.path().join(COPY), UNIX_EPOCH).unwrap();
+        written(&files.data, UNIX_EPOCH + Duration::from_secs(1)).unwrap();
+        files.copy().await.unwrap();
+        files.copy().await.unwrap();
+        files.edit(RepairStep::Fence).unwrap();
+        let exists = |suffix| root.path().join(format!("{COPY}{suffix}/vault.db")).exists();
+        assert_eq!(["", ".1", ".2", ".3"].map(exists), [true, true, true, false]);
     }
 }

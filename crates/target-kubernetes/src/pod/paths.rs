@@ -74,7 +74,7 @@ impl Paths {
         self.volume().join("throw-away.json")
     }
 
-    /// The network restrictions of the temporary server, if it has any.
+    /// Returns the path of the temporary server's network isolation settings. The file may not exist.
     pub fn throw_away_isolation(&self) -> PathBuf {
         self.volume().join("throw-away.isolation")
     }
