@@ -30,6 +30,7 @@ mod plain;
 pub mod plugins;
 pub mod postgres;
 mod processes;
+pub mod prometheus;
 mod released;
 mod status;
 mod team;

@@ -13,6 +13,7 @@ pub(crate) mod helm;
 mod nginx;
 pub(crate) mod opentofu;
 pub(crate) mod plugins;
+pub(crate) mod prometheus;
 pub(crate) mod scanners;
 pub(crate) mod tools;
 pub(crate) mod traefik;
@@ -162,6 +163,12 @@ const POSTGRESQL: Debian = Debian {
     probe: &["sh", "-c", "ls /usr/lib/postgresql/*/bin/initdb"],
     package: "postgresql",
     purpose: "PostgreSQL, for the database secrets engine",
+};
+
+const PROMETHEUS: Debian = Debian {
+    probe: &["sh", "-c", "command -v prometheus && command -v promtool"],
+    package: "prometheus",
+    purpose: "Prometheus and promtool, to evaluate the alerts and the dashboard",
 };
 
 const CURL: Debian = Debian {

@@ -266,13 +266,14 @@ On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass
         #[arg(long)]
         recursive: bool,
     },
-    /// Print a systemd unit, Kubernetes manifests, or cloud prerequisites
+    /// Print a systemd unit, Kubernetes manifests, cloud prerequisites, or monitoring files
     #[command(after_help = "\
 Examples:
   vaultyard render -f /etc/vaultyard/vault.yaml
   vaultyard render --prerequisites terraform -f vaultyard.yaml
   vaultyard render --prerequisites terraform --cluster -f pipeline.yaml
   vaultyard render --target kubernetes -f vaultyard.yaml > all.yaml
+  vaultyard render --monitoring rules > vaultyard-rules.yml
 
 With a pipeline file, the Google Cloud prerequisites cover all its environments; --environment selects one.
 
@@ -543,6 +544,9 @@ pub(crate) struct Render {
     /// in /etc/vaultyard/NAME.yaml
     #[arg(long, conflicts_with_all = ["file", "prerequisites", "definition"])]
     pub(crate) template: bool,
+    /// Print a file for Prometheus or Grafana
+    #[arg(long, value_enum, value_name = "KIND", conflicts_with_all = ["template", "prerequisites", "definition", "cluster"])]
+    pub(crate) monitoring: Option<MonitoringFile>,
     #[command(flatten)]
     pub(crate) images: Images,
     /// Print the resources that an administrator must create first: Google Cloud resources and roles, or cluster-scoped
@@ -556,6 +560,17 @@ pub(crate) struct Render {
     /// first. Deleting a CRD deletes all its objects
     #[arg(long, conflicts_with_all = ["file", "prerequisites"], help_heading = KUBERNETES)]
     pub(crate) definition: bool,
+}
+
+/// A file for Prometheus or Grafana.
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum MonitoringFile {
+    /// Alerting rules for Prometheus.
+    Rules,
+    /// A dashboard for Grafana.
+    Dashboard,
+    /// A scrape configuration for Prometheus.
+    Scrape,
 }
 
 /// The tool that creates the prerequisites.

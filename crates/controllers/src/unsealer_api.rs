@@ -18,17 +18,18 @@ use vaultyard_engine::watcher::Looks;
 use vaultyard_keys::last_unsealed::UnsealLog;
 use vaultyard_model::access::Identity;
 use vaultyard_model::observed::Observed;
-use vaultyard_model::port::clock::Clock;
 use vaultyard_plan::reconcilers;
 use vaultyard_plan::shutdown::{HandOver, hand_over};
-use vaultyard_runtime::system::SystemClock;
-use vaultyard_runtime::{identities, metrics};
+use vaultyard_runtime::identities;
+use vaultyard_runtime::metrics::server::{ServerSample, volume_bytes};
+use vaultyard_runtime::metrics::snapshots::SnapshotTimes;
 use vaultyard_target_kubernetes::kind::POD;
+use vaultyard_target_kubernetes::pod::Paths;
 use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::blocking_error::BlockingError;
 use super::draining::Draining;
-use super::gauges::{self, Expiries};
+use super::gauges::Expiries;
 use super::holding::{HELD, HOLD, QUESTION};
 use super::pod::ServerPod;
 use super::probes::{self, HttpResponse};
@@ -103,7 +104,7 @@ impl UnsealerApi {
         match path {
             "/ready" => Some(probes::readiness(self.lacks().as_deref())),
             "/report" => Some(self.report().await),
-            "/metrics" => Some(metrics::text(&self.gauges())),
+            "/metrics" => Some(self.metrics().await),
             "/drained" => Some(self.drained().await),
             TRUST => Some(self.trust()),
             _ => None,
@@ -221,23 +222,31 @@ impl UnsealerApi {
         ready::lacks(&self.pod.server, begun.observed.borrow().as_ref(), wanted)
     }
 
+    /// Responds to a scrape with this pod's metrics and those of its server.
+    async fn metrics(&self) -> HttpResponse {
+        let (name, paths, begun) = (&self.pod.server, Paths::default(), self.begun.get());
+        let observed = begun.and_then(|begun| begun.observed.borrow().clone());
+        let sample = ServerSample {
+            name,
+            observed: observed.as_ref(),
+            usage: begun.and_then(|begun| begun.reconciler_reports.reconcilers().storage(name)),
+            volume_bytes: volume_bytes(&paths.volume()),
+        };
+        sample.respond(self.gauges(), &paths.admin_socket()).await
+    }
+
     /// Builds a new registry from the current state for each scrape.
     fn gauges(&self) -> Registry {
         let mut registry = Registry::with_prefix("vaultyard");
         let server = &self.pod.server;
-        let seen = self.begun.get().and_then(|begun| begun.observed.borrow().clone());
-        let own = seen.as_ref().and_then(|seen| seen.servers.get(server));
-        gauges::server(&mut registry, own);
-        gauges::room(&mut registry, own.and_then(|seen| seen.free_bytes));
         let expiries = Expiries::register(&mut registry);
         if let Some(begun) = self.begun.get()
             && let Some(served) = begun.reconciler_reports.served.borrow().get(server)
         {
             expiries.set(server.as_str(), served.not_after);
         }
-        if let Some(all) = self.begun.get().and_then(|begun| begun.kept_snapshots.borrow().clone())
-        {
-            gauges::snapshots(&mut registry, &all, SystemClock.now());
+        if let Some(begun) = self.begun.get() {
+            registry.register_collector(Box::new(SnapshotTimes(begun.kept_snapshots.clone())));
         }
         registry
     }

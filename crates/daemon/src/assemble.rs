@@ -8,6 +8,7 @@ pub mod channels;
 mod cluster_reconcilers;
 mod ending;
 mod listeners;
+mod scrapes;
 mod server_reconcilers;
 mod target_ports;
 
@@ -31,13 +32,14 @@ use vaultyard_model::status::Phase;
 use vaultyard_model::{ServerName, chain};
 use vaultyard_plan::history::History;
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::metrics::{self, Conditions};
+use vaultyard_runtime::metrics::Conditions;
 use vaultyard_runtime::proxy::RunningProxy;
 
 use self::channels::{Channels, DesiredServers};
 use self::cluster_reconcilers::ClusterReconcilers;
 pub use self::ending::{exec_new_binary, stop};
 use self::listeners::Listeners;
+use self::scrapes::Scrapes;
 use self::target_ports::TargetPorts;
 use super::change::Changer;
 use super::handover::Sockets;
@@ -166,13 +168,15 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     let mut registry = listeners.registry;
     let conditions = Conditions(channels.status.subscribe());
     registry.sub_registry_with_prefix("vaultyard").register_collector(Box::new(conditions));
-    lasting.spawn(metrics::serve(listeners.metrics, registry));
     let (mut servers, mut supervisors) = (BTreeMap::new(), JoinSet::new());
     start_servers(&target_ports, &channels, &mut servers, &mut supervisors);
     let (looks, asked) = Looks::new();
     let members = members(&target_ports, &servers, looks);
     let mut cluster_reconcilers =
         ClusterReconcilers::start(&target_ports, members, &channels, clients)?;
+    let repository = cluster_reconcilers.ports.taking.repository();
+    let scrapes = Scrapes::new(registry, target_ports.paths().clone(), &channels, repository);
+    lasting.spawn(scrapes.serve(listeners.metrics));
     let repairer = Repairer {
         members: cluster_reconcilers.members.subscribe(),
         cluster: channels.cluster.subscribe(),

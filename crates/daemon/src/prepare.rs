@@ -34,7 +34,7 @@ use crate::control;
 use crate::error::DaemonError;
 
 /// The proxy's default address.
-const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 10);
+pub const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 10);
 /// How long sockets may outlive a killed Vaultyard. Its lock is released before its servers get the parent-death
 /// signal, and their threads hold the sockets until they exit.
 const SOCKETS_LINGER: Duration = Duration::from_secs(2);

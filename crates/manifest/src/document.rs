@@ -126,8 +126,8 @@ pub(crate) struct Spec {
     /// How clients reach the cluster: Vaultyard's proxy and, on Kubernetes, an Ingress or
     /// Gateway in front of it. On one machine only `proxy` is used.
     pub(crate) ingress: Ingress,
-    /// Monitoring on Kubernetes. Nothing is created by default. On one machine this is ignored;
-    /// `up` shows the address of the metrics.
+    /// Monitoring on Kubernetes. Nothing is created by default. On one machine only `runbookUrl` applies;
+    /// `vaultyard render --monitoring` prints the files for Prometheus and Grafana.
     pub(crate) monitoring: Monitoring,
     /// Settings for all objects and pods on Kubernetes, named as in a pod. Ignored on one
     /// machine.

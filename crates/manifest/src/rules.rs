@@ -262,6 +262,9 @@ pub enum Rule {
     /// Two collectors would scrape the same metrics.
     #[error("podMonitoring and podMonitor are mutually exclusive")]
     TwoCollectors,
+    /// A Prometheus that is configured with files is declared next to another collector.
+    #[error("prometheus cannot be combined with podMonitoring or podMonitor")]
+    PrometheusAndCollector,
     /// A certificate could expire before pods receive its replacement.
     #[error("the lifetime must be at least 10m on Kubernetes: pods receive renewals with a delay")]
     OverBeforeItIsRenewed,

@@ -78,7 +78,10 @@ fn what_stands_in_front_arrives() {
     };
     assert_eq!(front.google, Some(balancer));
     let collector = Some(Collector::Google);
-    assert_eq!(cluster.monitoring, Monitoring { collector, alerts: true, dashboard: true });
+    assert_eq!(
+        cluster.monitoring,
+        Monitoring { collector, alerts: true, dashboard: true, runbooks: None }
+    );
 
     let cluster = read(include_str!("good/ingress-nginx.yaml"));
     let front = cluster.ingress.front.unwrap();

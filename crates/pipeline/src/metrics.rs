@@ -8,12 +8,16 @@ use vaultyard_runtime::failure::{Failure, cannot};
 
 use crate::context::DeliveryContext;
 
+/// The name and help text of each gauge.
+const GAUGES: [(&str, &str); 3] = [
+    ("release", "The release that runs in the environment."),
+    ("done", "Whether the environment has the newest release."),
+    ("verified_timestamp_seconds", "The time at which the running release was verified."),
+];
+
 /// Rewrites the metrics file.
 pub(crate) fn write(context: &DeliveryContext<'_>, stages: &[Stage]) -> Result<(), Failure> {
-    let mut releases = family("release", "The release that runs in the environment.");
-    let mut done = family("done", "Whether the environment has the newest release.");
-    let mut verified =
-        family("verified_timestamp_seconds", "The time at which the running release was verified.");
+    let [mut releases, mut done, mut verified] = GAUGES.map(|(name, help)| family(name, help));
     for stage in stages {
         let environment = &stage.environment;
         let env_state = context.folder.state(environment)?;
@@ -41,4 +45,16 @@ fn family(name: &str, help: &str) -> String {
 fn line(text: &mut String, name: &str, labels: &str, value: i64) {
     // Writing to a string cannot fail.
     writeln!(text, "vaultyard_pipeline_{name}{{{labels}}} {value}").ok();
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manual_lists_every_metric() {
+        let rows = GAUGES.map(|(name, help)| format!("| `vaultyard_pipeline_{name}` | {help} |\n"));
+        let table = format!("| gauge | description |\n|---|---|\n{}", rows.concat());
+        vaultyard_testkit::generated::section("monitoring.md", "pipeline metrics", &table);
+    }
 }

@@ -2,6 +2,7 @@
 //! because the model is already validated.
 
 pub mod kubernetes;
+pub mod monitoring;
 pub mod prerequisites;
 #[cfg(test)]
 mod sample;

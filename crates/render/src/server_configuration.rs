@@ -44,6 +44,11 @@ pub const OWNED: [&str; 11] = [
 /// The key of the list of peers that a server joins automatically.
 const JOIN: &str = "retry_join";
 
+/// How long a server exports a metric after its last update. Counts of tokens and secrets are updated every 10 minutes,
+/// or every 20 once counting is slow (`helper/metricsutil/gauge_process.go`), and an expired counter restarts at zero.
+/// A former leader exports its last values for this long, so the server's default of 24 hours is too much.
+const RETENTION: &str = "30m";
+
 /// A server's absolute paths, as strings for JSON.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Paths {
@@ -203,7 +208,10 @@ fn owned(
                 {"unix": unix_listener(software, paths, owner)},
             ])),
         ),
-        ("telemetry", Some(json!({"disable_hostname": true, "prometheus_retention_time": "30s"}))),
+        (
+            "telemetry",
+            Some(json!({"disable_hostname": true, "prometheus_retention_time": RETENTION})),
+        ),
         ("audit", software.declares_audit().then(audit)),
         ("seal", cluster.asked_seal().map(|seal| seal::stanza(seal, cluster.seal.is_none()))),
     ];

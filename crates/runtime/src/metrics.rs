@@ -1,13 +1,14 @@
-//! Serves Vaultyard's own `/metrics` on loopback, in the OpenMetrics text format.
+//! The metrics that both targets export, and their HTTP responses.
+
+pub mod server;
+pub mod snapshots;
 
 use std::fmt;
 use std::net::SocketAddr;
-use std::sync::Arc;
 
 use bytes::Bytes;
-use http::{Request, Response, StatusCode, header};
+use http::{Response, StatusCode, header};
 use http_body_util::Full;
-use hyper::body::Incoming;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeLabelSet, EncodeMetric};
@@ -21,7 +22,6 @@ use vaultyard_model::status::{Condition, Status};
 
 use crate::error::RuntimeError;
 use crate::failure::{Failure, failed};
-use crate::http1;
 
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -30,18 +30,6 @@ pub async fn bind(address: SocketAddr) -> Result<TcpListener, Failure> {
     let (place, whom) = (address.to_string(), "metrics".to_owned());
     let taken = |error| failed(RuntimeError::CannotListen { place, whom, error });
     TcpListener::bind(address).await.map_err(taken)
-}
-
-/// Serves `/metrics` forever.
-pub async fn serve(listener: TcpListener, registry: Registry) {
-    let registry = Arc::new(registry);
-    let answer = move |request: Request<Incoming>| {
-        std::future::ready(match request.uri().path() {
-            "/metrics" => text(&registry),
-            _ => not_found(),
-        })
-    };
-    http1::serve(listener, answer).await;
 }
 
 /// A collector that exports the cluster's current conditions:
@@ -85,7 +73,8 @@ pub fn text(registry: &Registry) -> Response<Full<Bytes>> {
     response
 }
 
-fn not_found() -> Response<Full<Bytes>> {
+/// Returns the response for an unknown path.
+pub fn not_found() -> Response<Full<Bytes>> {
     let mut response = Response::new(Full::default());
     *response.status_mut() = StatusCode::NOT_FOUND;
     response

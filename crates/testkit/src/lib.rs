@@ -13,6 +13,7 @@ pub mod fake_store;
 pub mod fake_volume;
 pub mod fake_zone;
 pub mod fixed;
+pub mod generated;
 mod lock;
 pub mod matrix;
 pub mod openbao;

@@ -219,7 +219,7 @@ fn shared() -> RouteKind {
 pub fn watched(replicas: u64, collector: Collector) -> Cluster {
     let mut cluster = sample::cluster(replicas);
     let collector = Some(collector);
-    cluster.monitoring = Monitoring { collector, alerts: true, dashboard: true };
+    cluster.monitoring = Monitoring { collector, alerts: true, dashboard: true, runbooks: None };
     cluster
 }
 

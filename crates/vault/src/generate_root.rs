@@ -50,7 +50,20 @@ struct ProgressBody {
     encoded_token: Option<Hidden>,
 }
 
+#[derive(Deserialize)]
+struct StatusBody {
+    started: bool,
+}
+
 impl Client {
+    /// Returns whether an attempt is in progress. The server audits this request.
+    ///
+    /// # Errors
+    /// [`CallError`] if the request fails or the server rejects it.
+    pub async fn is_generating_root(&self) -> Result<bool, CallError> {
+        Ok(self.ask(Call::get(ATTEMPT)).await?.json::<StatusBody>()?.started)
+    }
+
     /// Starts an attempt.
     ///
     /// # Errors

@@ -16,6 +16,7 @@ use crate::{key_stores, outages, pods, recovery};
 
 mod delivery;
 mod gke;
+mod monitoring;
 mod plugins;
 mod released;
 mod variants;

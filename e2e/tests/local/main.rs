@@ -23,6 +23,7 @@ mod import;
 mod keys;
 mod kills;
 mod misplaced_data;
+mod monitoring;
 mod packages;
 mod plugins;
 mod prerequisites;

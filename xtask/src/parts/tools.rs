@@ -3,7 +3,7 @@
 use super::debian::{self, Debian};
 use super::{
     AGE, BIND, CURL, DIG, DPKG, OPENSSH, OPENSSL, PIP, POSTGRESQL, POWERDNS, POWERDNS_ZONES,
-    REGISTRY, SKOPEO, SOFTHSM, VENV,
+    PROMETHEUS, REGISTRY, SKOPEO, SOFTHSM, VENV,
 };
 
 /// A selection of tests. Each entry is a test binary, as `PACKAGE/TARGET`, and a prefix of test names in it.
@@ -18,7 +18,8 @@ pub(crate) struct Tool {
 
 const PACKAGE_UPGRADE: (&str, &str) = ("e2e/local", "packages::a_package_is_upgraded");
 
-pub(crate) const TOOLS: [Tool; 12] = [
+pub(crate) const TOOLS: [Tool; 13] = [
+    Tool { packages: &[PROMETHEUS], tests: &[("e2e/local", "monitoring::")] },
     Tool {
         packages: &[POSTGRESQL],
         tests: &[("e2e/local", "settings::example::"), ("e2e/local", "deleted_secret::")],

@@ -8,7 +8,7 @@ use crate::parts::tools::{TOOLS, Tests};
 use crate::shell;
 
 /// The tests that mount a file system in order to fill it.
-const MOUNTING: Tests = &[("e2e/local", "disk::")];
+const MOUNTING: Tests = &[("e2e/local", "disk::"), ("e2e/local", "monitoring::prometheus_")];
 /// The test that runs OpenTofu.
 const WITH_OPENTOFU: Tests = &[("e2e/local", "prerequisites::opentofu_accepts")];
 /// The tests on the test cluster.

@@ -2,6 +2,7 @@
 
 mod cloud;
 mod kubernetes;
+mod monitoring;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -36,6 +37,9 @@ fn text(common: &Common, target: Target, arguments: &Render) -> Result<String, F
     let file = arguments.file.as_deref();
     if arguments.definition {
         return kubernetes::definition();
+    }
+    if let Some(kind) = arguments.monitoring {
+        return monitoring::file(common, target, file, kind);
     }
     if let Some(tool) = arguments.prerequisites {
         return match tool {

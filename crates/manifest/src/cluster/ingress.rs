@@ -80,17 +80,22 @@ fn load_balancer(gce: &Gce) -> Result<GoogleLoadBalancer, Misread> {
 }
 
 pub(super) fn monitoring(monitoring: &Monitoring) -> Result<cluster::Monitoring, Misread> {
-    let collector = match (&monitoring.pod_monitoring, &monitoring.pod_monitor) {
-        (Some(_), _) => Some(Collector::Google),
-        (None, Some(monitor)) => Some(Collector::Operator {
-            labels: monitor.labels.clone(),
-            namespace: optional(&monitor.namespace)?,
-        }),
-        (None, None) => None,
-    };
+    let collector =
+        match (&monitoring.pod_monitoring, &monitoring.pod_monitor, &monitoring.prometheus) {
+            (Some(_), ..) => Some(Collector::Google),
+            (None, Some(monitor), _) => Some(Collector::Operator {
+                labels: monitor.labels.clone(),
+                namespace: optional(&monitor.namespace)?,
+            }),
+            (None, None, Some(plain)) => {
+                Some(Collector::Plain { namespace: optional(&plain.namespace)? })
+            }
+            (None, None, None) => None,
+        };
     Ok(cluster::Monitoring {
         collector,
         alerts: monitoring.alerts,
         dashboard: monitoring.dashboard,
+        runbooks: optional(&monitoring.runbook_url)?,
     })
 }

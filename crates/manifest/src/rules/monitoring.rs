@@ -7,6 +7,7 @@ use crate::node::{Node, Scalar, field};
 
 const POD_MONITORING: &str = "spec.monitoring.podMonitoring";
 const POD_MONITOR: &str = "spec.monitoring.podMonitor";
+const PROMETHEUS: &str = "spec.monitoring.prometheus";
 const ALERTS: &str = "spec.monitoring.alerts";
 const LABELS: &str = "spec.monitoring.podMonitor.labels";
 
@@ -17,9 +18,18 @@ impl Rules<'_, '_> {
                 let hint = "keep one of them";
                 self.broken(Rule::TwoCollectors, &[POD_MONITORING, POD_MONITOR], hint);
             }
+            (Some(_), _) | (_, Some(_)) if monitoring.prometheus.is_some() => {
+                let involved = [PROMETHEUS, POD_MONITORING, POD_MONITOR];
+                self.broken(Rule::PrometheusAndCollector, &involved, "keep one of them");
+            }
             (None, None) if monitoring.alerts => {
                 let involved = [ALERTS, POD_MONITORING, POD_MONITOR];
-                let hint = "add podMonitoring or podMonitor";
+                let hint = match monitoring.prometheus {
+                    Some(_) => {
+                        "remove it, and load the output of `vaultyard render --monitoring rules`"
+                    }
+                    None => "add podMonitoring or podMonitor",
+                };
                 self.broken(Rule::AlertsForNobody, &involved, hint);
             }
             _ => {}

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use super::Proxy;
+use super::{Page, Proxy};
 use crate::DnsName;
 
 /// How clients reach the cluster.
@@ -88,6 +88,8 @@ pub struct Monitoring {
     pub alerts: bool,
     /// Whether to create a Grafana dashboard.
     pub dashboard: bool,
+    /// The page with the runbooks of the alerts, if the user has published it.
+    pub runbooks: Option<Page>,
 }
 
 /// A metrics collector.
@@ -99,6 +101,11 @@ pub enum Collector {
     Operator {
         /// The labels that Prometheus uses to select monitors and rules.
         labels: BTreeMap<String, String>,
+        /// Its namespace; `None` for any.
+        namespace: Option<ObjectName>,
+    },
+    /// A Prometheus that is configured with files.
+    Plain {
         /// Its namespace; `None` for any.
         namespace: Option<ObjectName>,
     },

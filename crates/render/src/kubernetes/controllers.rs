@@ -40,7 +40,7 @@ pub struct Controller {
     /// Its environment variables in addition to the common ones.
     pub(super) variables: fn(&Release) -> Vec<EnvVar>,
     /// The name and description of the alert that fires when none of its pods is active.
-    pub(super) alert: [&'static str; 2],
+    pub(crate) alert: [&'static str; 2],
 }
 
 impl Controller {

@@ -20,8 +20,8 @@ use vaultyard_vault::{Client, Session};
 
 use super::{Ports, ServerPorts, never};
 
-/// The interval between measurements. It is shorter than the 30 s for which a server retains a gauge, because the
-/// token count is set only every ten minutes.
+/// The interval between measurements. Servers that an earlier version configured retain a gauge for only 30 s, and
+/// the token count is set only every ten minutes.
 const EVERY: Duration = Duration::from_secs(20);
 /// The interval between checks for a state change, and the delay after one. Servers update their gauges every second.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);

@@ -90,3 +90,8 @@ fn a_crash_while_initialising_with_a_seal_ends_in_one_working_cluster() {
 fn vault_recovers_from_crashes_at_its_own_fault_points() {
     crate::vault::vault_recovers_from_crashes_at_its_own_fault_points();
 }
+
+#[test]
+fn prometheus_monitors_vault_too() {
+    crate::monitoring::prometheus_monitors_vault_too();
+}

@@ -1,6 +1,5 @@
 //! The monitoring objects: pod monitors, alerts and a dashboard.
 
-mod alerts;
 pub(super) mod dashboard;
 pub(super) mod pod_monitor;
 pub(super) mod pod_monitoring;
@@ -21,43 +20,36 @@ use crate::kubernetes::labels::{INSTANCE, NAME, Scope, VAULTYARD, metadata};
 use crate::kubernetes::names::Names;
 use crate::kubernetes::network_policy::NAMESPACE;
 use crate::kubernetes::object::Object;
+use crate::monitoring::{EVERY, PATH, PORT, Subject, alerts};
 
-/// The name of the pods' metrics port.
-const PORT: &str = "probes";
-const PATH: &str = "/metrics";
-/// The scrape interval.
-const EVERY: &str = "30s";
 /// The namespaces of GKE's collectors. Autopilot uses the second.
 const GOOGLE_NAMESPACES: [&str; 2] = ["gmp-system", "gke-gmp-system"];
 
 /// Returns the monitoring objects.
 pub(super) fn objects(cluster: &Cluster, names: &Names) -> Vec<Object> {
     let monitoring = &cluster.monitoring;
+    let subject = Subject::on_kubernetes(cluster);
     let mut all = Vec::new();
     match &monitoring.collector {
-        None => {}
+        None | Some(Collector::Plain { .. }) => {}
         // Both of Google's kinds see their own namespace only.
         Some(Collector::Google) => {
             let scopes = [Scope::Application, Scope::Operations];
             all.extend(scopes.map(|scope| pod_monitoring::pod_monitoring(names, scope)));
             if monitoring.alerts {
-                let (serves, keeps) = (
-                    alerts::application_alerts(cluster, names),
-                    alerts::operations_alerts(cluster, names),
-                );
-                all.push(rules::rules(names, Scope::Application, serves));
-                all.push(rules::rules(names, Scope::Operations, keeps));
+                let groups = scopes.into_iter().zip(alerts::groups(&subject));
+                all.extend(groups.map(|(scope, group)| rules::rules(names, scope, group)));
             }
         }
         Some(Collector::Operator { labels, .. }) => {
             all.push(pod_monitor::pod_monitor(names, labels));
             if monitoring.alerts {
-                all.push(prometheus_rule::prometheus_rule(cluster, names, labels));
+                all.push(prometheus_rule::prometheus_rule(&subject, names, labels));
             }
         }
     }
     if monitoring.dashboard {
-        all.push(dashboard::config_map(names));
+        all.push(dashboard::config_map(&subject, names));
     }
     all
 }
@@ -67,7 +59,7 @@ pub(in crate::kubernetes) fn scrapers(cluster: &Cluster) -> Vec<NetworkPolicyPee
     let namespaces = match &cluster.monitoring.collector {
         None => return Vec::new(),
         Some(Collector::Google) => GOOGLE_NAMESPACES.map(str::to_owned).to_vec(),
-        Some(Collector::Operator { namespace, .. }) => {
+        Some(Collector::Operator { namespace, .. } | Collector::Plain { namespace }) => {
             namespace.iter().map(ToString::to_string).collect()
         }
     };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
-use vaultyard_model::cluster::{Collector, FrontTls};
+use vaultyard_model::cluster::{Collector, FrontTls, ObjectName};
 use vaultyard_model::{Cluster, DnsName};
 use vaultyard_testkit::matrix::{self, PLAIN, behind, ingress, operator, watched};
 
@@ -102,6 +102,14 @@ fn metrics_are_open_only_to_their_collector() {
         let namespaces = &last["from"][0]["namespaceSelector"]["matchExpressions"][0]["values"];
         assert_eq!(*namespaces, json!(["monitoring"]), "{policy}");
     }
+}
+
+#[test]
+fn a_prometheus_without_the_operator_is_admitted_and_gets_no_object() {
+    let cluster = watched(3, Collector::Plain { namespace: ObjectName::new("monitoring") });
+    assert_eq!(scrapers(&cluster), scrapers(&watched(3, operator())));
+    let kinds = objects(&cluster, &Names::for_cluster(&cluster)).into_iter().map(|it| it.kind);
+    assert_eq!(Vec::from_iter(kinds), ["ConfigMap"]);
 }
 
 /// Returns the expression of the named alert.
