@@ -95,6 +95,11 @@ pub(crate) fn header(tls: &ServerConnection) -> Option<HeaderValue> {
     HeaderValue::try_from(value).ok()
 }
 
+/// Returns whether an auth method reads the client's certificate for this path: at a login or a token renewal.
+pub(crate) fn is_used_at(path: &str) -> bool {
+    path.contains("/auth/") && (path.ends_with("/login") || path.contains("/auth/token/renew"))
+}
+
 /// The error for a certificate login when the proxy cannot forward the certificate to the servers.
 pub(crate) const NOT_HANDED_ON: &str = "no client certificate found: the servers do not accept one from the proxy. Log in \
     at a server directly, or use another auth method";

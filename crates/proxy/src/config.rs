@@ -37,12 +37,14 @@ pub struct Serving {
     pub refusals_are_retryable: bool,
     /// The header in which the servers accept client certificates from this proxy (RFC 9440 format), if any.
     pub certificates: Option<HeaderName>,
+    /// Whether a server applies a forwarded certificate to all later requests on the same connection.
+    pub retains_certificates: bool,
 }
 
 impl Default for Serving {
     /// Returns OpenBao's defaults, which trust no proxy.
     fn default() -> Self {
-        Self { request: Duration::from_secs(90), refusals_are_retryable: false, certificates: None }
+        Self { request: Duration::from_secs(90), refusals_are_retryable: false, certificates: None, retains_certificates: false }
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use bytes::Bytes;
+use http::header::CONNECTION;
 use http::request::Parts;
 use http::{HeaderValue, Method, Request, Response, StatusCode, Uri, Version};
 use percent_encoding::percent_decode_str;
@@ -189,9 +190,17 @@ fn prepare(head: &mut Parts, origin: &Origin, shared: &Shared) -> IpAddr {
     };
     let host = headers::host(head.version, &head.uri, &head.headers);
     let certificate = shared.servers.certificates.as_ref().zip(origin.certificate.as_ref());
+    // A server that retains a certificate would authenticate the next client on the pooled connection with it, so that
+    // connection is closed. Only the requests that need the certificate pay for a new connection.
+    let retains = shared.servers.retains_certificates;
+    let certificate =
+        certificate.filter(|_| !retains || client_certificate::is_used_at(head.uri.path()));
     let address = address(client);
     let address = if client == origin.peer { &origin.value } else { &address };
     headers::to_server(&mut head.headers, Word { address, certificate }, host);
+    if retains && certificate.is_some() {
+        head.headers.insert(CONNECTION, HeaderValue::from_static("close"));
+    }
     if head.uri.authority().is_some()
         && let Some(path) = head.uri.path_and_query()
     {

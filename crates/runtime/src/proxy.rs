@@ -11,6 +11,7 @@ use rustls::ClientConfig;
 use rustls::server::ResolvesServerCert;
 use tokio::sync::{oneshot, watch};
 use vaultyard_api::Waits;
+use vaultyard_model::Software;
 use vaultyard_model::cluster::Servers;
 use vaultyard_proxy::{Config, Ending, Handle, Metrics, Proxy, Serving};
 
@@ -54,6 +55,8 @@ pub fn serving(servers: &Servers, certificates: Option<HeaderName>) -> Serving {
         refusals_are_retryable: servers.software.refuses_before_it_begins(),
         certificates: certificates
             .filter(|_| servers.software.takes_certificates(&servers.version)),
+        // Measured with Vault 1.21.4: a login without a certificate succeeds after one with it on the same connection.
+        retains_certificates: servers.software == Software::Vault,
     }
 }
 

@@ -35,7 +35,7 @@ fn applications_log_in_by_their_own_certificates_and_snapshots_go_both_ways() {
     });
 }
 
-fn an_application_logs_in_by_its_own_certificate(home: &Home) {
+pub(crate) fn an_application_logs_in_by_its_own_certificate(home: &Home) {
     let key = KeyPair::generate().unwrap();
     let mut wanted = CertificateParams::new(vec!["app".to_owned()]).unwrap();
     wanted.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
@@ -50,6 +50,8 @@ fn an_application_logs_in_by_its_own_certificate(home: &Home) {
         home.shell(&format!("eval \"$(vaultyard env)\"; {line}"))
     };
     assert!(!login("-client-cert=app.crt -client-key=app.key").done().trim().is_empty());
+    // This login would reuse the proxy's connection to the server, on which Vault retains the certificate.
     let none = login("");
-    assert!(none.code != Some(0) && none.stderr.contains("no client certificate"), "{none:#?}");
+    let refusals = ["no client certificate", "client certificate must be supplied"];
+    assert!(none.code != Some(0) && refusals.iter().any(|it| none.stderr.contains(it)), "{none:#?}");
 }

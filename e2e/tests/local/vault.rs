@@ -37,6 +37,9 @@ fn vault_is_managed_audited_unsealed_and_rekeyed() {
         assert!(audited(cluster.home(), &leads), "{leads}");
     }
 
+    let _ = cluster.home().shell("eval \"$(vaultyard env)\"; vaultyard login").done();
+    crate::client_program::an_application_logs_in_by_its_own_certificate(cluster.home());
+
     let said = cluster.home().run(&["keys", "rekey", "--yes", "vault"]).done();
     assert!(said.contains("new shares"), "{said}");
     let proven = parsed(cluster.home(), &["snapshot", "verify", "--restore"]);

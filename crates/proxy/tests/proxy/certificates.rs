@@ -50,3 +50,22 @@ async fn a_refused_certificate_login_reports_the_reason() {
     let without = play.ask("PUT", "/v1/auth/cert/login", "{}").await;
     assert_eq!(without.text(), r#"{"errors":["no client certificate found"]}"#);
 }
+
+#[tokio::test]
+async fn a_server_that_retains_certificates_gets_one_only_with_the_last_request_of_a_connection() {
+    let serving =
+        Serving { certificates: Some(CERTIFICATE), retains_certificates: true, ..Serving::default() };
+    let play = Play::start_before(limits(), &[Active], serving, |proxy| proxy).await;
+    let (mut client, _) = client(&play, &rustls::version::TLS13).await;
+    for (path, needed) in [
+        ("/v1/auth/apps/login", true),
+        ("/v1/secret/data/login", false),
+        ("/v1/team/auth/token/renew-self", true),
+        ("/v1/auth/token/lookup-self", false),
+    ] {
+        assert_eq!(client.ask("PUT", path, "{}").await.status, 200);
+        let headers = play.servers[0].seen(|seen| seen.headers.clone());
+        let closes = headers.get("connection").is_some_and(|value| value == "close");
+        assert_eq!((headers.contains_key(CERTIFICATE), closes), (needed, needed), "{path}");
+    }
+}
