@@ -6,6 +6,7 @@
 
 mod ca;
 mod error;
+mod forwarding;
 pub mod given;
 pub mod rotation;
 mod secret;

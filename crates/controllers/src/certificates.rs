@@ -22,6 +22,7 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::controllers::CERTIFICATES;
 use vaultyard_render::kubernetes::labels::labels;
 use vaultyard_render::kubernetes::pod::PROVIDER_FOLDER;
+use vaultyard_render::kubernetes::server_configuration::FORWARDING_CA;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::system::{SystemClock, SystemRandom};
 use vaultyard_runtime::{faults, identities};
@@ -29,8 +30,9 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::secret_map::{Contents, SecretMap};
 use vaultyard_target_kubernetes::{Api, Reference};
+use zeroize::Zeroizing;
 
-use self::needed::{for_identities, for_proxies, for_servers};
+use self::needed::{for_forwarding, for_identities, for_proxies, for_servers};
 use super::declared::{self, Changes, Followed};
 use super::leader_election::{self, Context};
 use super::{instance, membership, proxy, trust};
@@ -147,6 +149,8 @@ impl Secrets {
 /// The contents of the CA's Secret.
 struct Opened {
     authority: Authority,
+    /// The CA of the proxies' client certificate for servers.
+    forwarding: Authority,
     /// The id of the cluster instance.
     instance: String,
     /// Why the requested rotation step was refused. Certificates are still renewed.
@@ -174,7 +178,7 @@ impl Reconciler {
         &self,
         cluster: &Cluster,
         names: &Names,
-        (Opened { authority, instance, .. }, account): (&Opened, Option<String>),
+        (Opened { authority, forwarding, instance, .. }, account): (&Opened, Option<String>),
         now: Timestamp,
     ) -> Result<Option<Timestamp>, Failure> {
         let (root, clients) = (authority.root_pem(), authority.clients_pem());
@@ -196,8 +200,15 @@ impl Reconciler {
                 };
                 authorities.extend(known.map(|account| (proxy::ACCOUNT.to_owned(), account)));
             }
-            let content = Content { leaves, authorities };
-            let due = self.leaves(secret, &content, authority, now).await?;
+            let mut forwarded = Content { leaves: BTreeMap::new(), authorities: BTreeMap::new() };
+            if leaves.contains_key(proxy::SERVED) {
+                forwarded.leaves = for_forwarding(cluster);
+            } else if name == ROOT {
+                let pem = forwarding.root_pem().to_owned();
+                forwarded.authorities.insert(FORWARDING_CA.to_owned(), pem);
+            }
+            let parts = [(Content { leaves, authorities }, authority), (forwarded, forwarding)];
+            let due = self.leaves(secret, parts, now).await?;
             next = next.into_iter().chain(due).min();
         }
         trust::publish(&self.api, names, MANAGER, root).await?;
@@ -253,11 +264,13 @@ impl Reconciler {
         let instance = instance::ensure(&mut entries, published, random)?;
         let authority = Authority::open(&mut entries, &cluster.name, &*self.random, now);
         let authority = authority.map_err(failed)?;
+        let forwarding =
+            Authority::open_forwarding(&mut entries, name, random, now).map_err(failed)?;
         if entries.changed() {
             info!("created or updated the CA in {}", secret.object());
-            write(secret, kept.as_ref(), entries).await?;
+            write(secret, kept.as_ref(), entries.data()).await?;
         }
-        Ok(Opened { authority, instance, refusal })
+        Ok(Opened { authority, forwarding, instance, refusal })
     }
 
     /// Returns an object that still holds the root of an earlier CA. A new cluster has none.
@@ -273,26 +286,31 @@ impl Reconciler {
         Ok(published.map(|_| trust::object(names)))
     }
 
+    /// Reconciles a Secret whose parts have different issuers, and returns when its next leaf is due for renewal.
     async fn leaves(
         &self,
         secret: &SecretMap,
-        content: &Content,
-        authority: &Authority,
+        parts: [(Content, &Authority); 2],
         now: Timestamp,
     ) -> Result<Option<Timestamp>, Failure> {
         let kept = secret.read().await.map_err(failed)?;
         let present = entries(secret, kept.as_ref());
-        let UpToDate { entries, leaves, next } =
-            reconcile_leaves(&present, content, authority, &*self.random, now).map_err(failed)?;
-        for (holder, (certificate, ensured)) in &leaves {
-            if let Ensured::Issued(reason) = ensured {
-                info!(holder, %reason, serial = certificate.serial, "certificate issued");
+        let (mut data, mut due) = (BTreeMap::new(), None);
+        for (content, authority) in parts {
+            let UpToDate { entries, leaves, next } =
+                reconcile_leaves(&present, &content, authority, &*self.random, now).map_err(failed)?;
+            for (holder, (certificate, ensured)) in &leaves {
+                if let Ensured::Issued(reason) = ensured {
+                    info!(holder, %reason, serial = certificate.serial, "certificate issued");
+                }
             }
+            data.extend(entries.into_data());
+            due = next.into_iter().chain(due).min();
         }
-        if entries.changed() {
-            write(secret, kept.as_ref(), entries).await?;
+        if data != *present.data() {
+            write(secret, kept.as_ref(), &data).await?;
         }
-        Ok(next)
+        Ok(due)
     }
 }
 
@@ -305,9 +323,9 @@ fn entries(secret: &SecretMap, kept: Option<&Contents>) -> Entries {
 async fn write(
     secret: &SecretMap,
     before: Option<&Contents>,
-    entries: Entries,
+    data: &BTreeMap<String, Zeroizing<Vec<u8>>>,
 ) -> Result<(), Failure> {
-    let written = secret.write(before, &entries.into_data()).await;
+    let written = secret.write(before, data).await;
     written.map_err(failed)?;
     faults::hook().reached(&format!("certificates/{}/after", secret.object().name()));
     Ok(())

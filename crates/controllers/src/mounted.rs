@@ -35,6 +35,12 @@ impl Mounted {
         Ok(Self { folder, name, serial, until, shown })
     }
 
+    /// Like [`Self::open`], but presents the certificate `stand_in` for as long as `name` is missing.
+    pub(crate) fn open_or(folder: &Path, name: &str, stand_in: &str) -> Result<Self, Failure> {
+        let mounted = Self::open(folder, name).or_else(|_| Self::open(folder, stand_in))?;
+        Ok(Self { name: name.to_owned(), ..mounted })
+    }
+
     /// Reloads the certificate if it has changed.
     pub(crate) fn follow(&mut self) -> Result<(), String> {
         let leaf = Leaf::load_named(&self.folder, &self.name).map_err(|error| chain(&error))?;

@@ -54,7 +54,7 @@ impl ServerPod {
     /// Renders the configuration of its server.
     pub(crate) fn configuration(&self) -> String {
         let paths = Paths { plugins: plugins::folder(), ..paths() };
-        server_configuration(&self.cluster, &self.server, &[], &paths)
+        server_configuration(&self.cluster, &self.server, &paths)
     }
 
     /// Returns the auth settings of its cluster.

@@ -12,9 +12,10 @@ use tokio::task::JoinSet;
 use vaultyard_api::trust::TRUST;
 use vaultyard_certificates::tls::{ByHost, Roots, client_config_with};
 use vaultyard_model::layout::{API_PORT, Site};
-use vaultyard_proxy::{Config, Ending, Handle, Metrics, Server};
+use vaultyard_proxy::{Config, Ending, Forwarding, Handle, Metrics, Server};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::deployment::{LINGER_SECONDS, shows_public_certificate};
+use vaultyard_render::kubernetes::server_configuration::CERTIFICATE_HEADER;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::proxy::{self, Parts};
 use vaultyard_runtime::stops::Stops;
@@ -40,6 +41,8 @@ pub const SERVED: &str = "tls";
 pub(crate) const ACCOUNT: &str = "acme-account";
 /// The name of the leaf that unsealers see.
 pub(crate) const CLIENT: &str = "client";
+/// The name of the leaf that servers see.
+pub(crate) const FORWARDING: &str = "forwarding";
 
 /// Forwards requests until a stop signal arrives.
 pub async fn run() -> Result<(), Failure> {
@@ -50,6 +53,9 @@ pub async fn run() -> Result<(), Failure> {
     let folder = PathBuf::from(vaultyard_render::kubernetes::pod::CERTIFICATES_FOLDER);
     let served = Mounted::open(&folder, SERVED)?;
     let client = Mounted::open(&folder, CLIENT)?;
+    // During an upgrade of Vaultyard, the Secret may get this leaf after the pod has started. Servers reject the
+    // stand-in, so the proxy uses their API port until then.
+    let forwarding = Mounted::open_or(&folder, FORWARDING, CLIENT)?;
     let file = folder.join("ca.crt");
     let root = system::read_text(&file)?;
     let roots = Arc::new(Roots::new(root.as_bytes()).map_err(failed)?);
@@ -72,9 +78,12 @@ pub async fn run() -> Result<(), Failure> {
         limits: cluster.ingress.proxy.clone(),
         proxies,
         servers: sites.iter().map(server).collect(),
-        // Pod addresses change on every restart, so servers do not trust forwarded client addresses.
-        serving: proxy::serving(&cluster.servers, None),
+        serving: proxy::serving(&cluster.servers, CERTIFICATE_HEADER.parse().ok()),
         source: None,
+        forwarding: Some(Forwarding {
+            port: vaultyard_render::kubernetes::pod::FORWARDING,
+            identity: forwarding.shown.clone(),
+        }),
         https_only: cluster.front_ends_tls(),
     };
     let listener = vaultyard_proxy::listen(system::everywhere(API_PORT)).map_err(failed)?;
@@ -116,7 +125,7 @@ pub async fn run() -> Result<(), Failure> {
     let mut alive = running.alive.clone();
     tokio::select! {
         () = answers => {}
-        () = follow([served, client], public, (roots, &trusted), &expiries) => {}
+        () = follow([served, client, forwarding], public, (roots, &trusted), &expiries) => {}
         () = answer_authorities(&running.handle, folder.join(ACCOUNT)) => {}
         _ = alive.changed() => return Err(failed(ControllerError::TaskEnded("the proxy"))),
         _ = stops.next() => {}
@@ -172,7 +181,7 @@ fn ending(config: &Config) -> Ending {
 
 /// Reloads the mounted certificates and trusted roots forever.
 async fn follow(
-    mut all: [Mounted; 2],
+    mut all: [Mounted; 3],
     mut public: Option<Public>,
     (mut roots, trusted): (MountedRoots, &Mutex<Trusted>),
     expiries: &Expiries,

@@ -2,9 +2,11 @@
 
 use std::net::IpAddr;
 use std::num::NonZeroU16;
+use std::sync::Arc;
 use std::time::Duration;
 
 use http::HeaderName;
+use rustls::client::ResolvesClientCert;
 
 use vaultyard_model::cluster::Proxy as Limits;
 use vaultyard_model::{Address, ServerName};
@@ -24,8 +26,19 @@ pub struct Config {
     pub serving: Serving,
     /// The source address for server connections, if the servers identify the proxy by it. By default the OS chooses.
     pub source: Option<IpAddr>,
+    /// The servers' listener for proxies, if the servers identify the proxy by a certificate.
+    pub forwarding: Option<Forwarding>,
     /// Whether to refuse requests that an Ingress or Gateway received over plain HTTP.
     pub https_only: bool,
+}
+
+/// A listener of each server that requires a proxy's certificate, and therefore trusts forwarded client information.
+#[derive(Debug, Clone)]
+pub struct Forwarding {
+    /// Its port, on the host of the server's API.
+    pub port: u16,
+    /// The proxy's certificate, which is resolved at every handshake.
+    pub identity: Arc<dyn ResolvesClientCert>,
 }
 
 /// Properties of the server software that the proxy depends on.
@@ -116,6 +129,7 @@ mod tests {
             servers: Vec::new(),
             serving: Serving::default(),
             source: None,
+            forwarding: None,
             https_only: false,
         }
     }

@@ -33,6 +33,7 @@ mod body;
 mod budget;
 mod client_certificate;
 mod config;
+mod connect;
 mod end;
 mod flight;
 mod forward;
@@ -69,7 +70,7 @@ use tokio::sync::mpsc;
 use tokio_rustls::TlsAcceptor;
 use vaultyard_model::ServerName;
 
-pub use config::{Config, Server, Serving};
+pub use config::{Config, Forwarding, Server, Serving};
 pub use gate::Counts;
 pub use handle::{Drain, Excluded, Handle};
 pub use holds::Waits;
@@ -176,7 +177,7 @@ impl Proxy {
         let leadership = Leadership::new(names, Arc::clone(&gate), Arc::clone(&metrics));
         let (hand_over, stragglers) = mpsc::channel((room.whole + room.streamed) as usize);
         let field = Field {
-            upstreams: Upstreams::new(&config.servers, config.source, servers)?,
+            upstreams: Upstreams::new(&config, servers)?,
             gate,
             leaders: leadership.subscribe(),
             stragglers: hand_over,

@@ -5,8 +5,8 @@
 
 use std::future::poll_fn;
 use std::io;
-use std::net::IpAddr;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
@@ -17,19 +17,22 @@ use hyper::client::conn::TrySendError;
 use hyper::client::conn::http1::{Builder, Connection, SendRequest};
 use hyper_util::rt::TokioIo;
 use rustls_pki_types::ServerName as TlsName;
-use tokio::net::{TcpSocket, TcpStream};
-use tokio_rustls::TlsConnector;
+use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
+use tracing::{info, warn};
 
-use vaultyard_model::Address;
+use vaultyard_model::{Address, chain};
 
 use crate::body::{BodyError, RequestBody};
+use crate::connect::Connector;
 
 /// The timeout for connecting plus the TLS handshake. The kernel still accepts connections for a stopped process, so
 /// this is how a stopped leader is detected.
 const CONNECT: Duration = Duration::from_secs(2);
 /// The idle timeout in the pool. The server closes connections after five minutes.
 const IDLE: Duration = Duration::from_secs(60);
+/// How long a connection to the API port is used in place of one to the listener for proxies.
+const FALLBACK: Duration = Duration::from_secs(20);
 /// The maximum size of a response head, in bytes.
 const HEAD: usize = 64 << 10;
 
@@ -42,6 +45,9 @@ pub(crate) enum ConnectError {
     /// The HTTP handshake failed before anything was sent.
     #[error("the HTTP handshake failed")]
     Http(#[from] hyper::Error),
+    /// The server closed the connection after the TLS handshake.
+    #[error("the server does not accept the proxy's certificate")]
+    Rejected,
     /// The connection attempt timed out.
     #[error("no connection within {} s", CONNECT.as_secs())]
     TooSlow,
@@ -67,21 +73,21 @@ pub(crate) enum Failure {
 /// The connection pool for one server.
 pub(crate) struct Upstream {
     address: Address,
-    source: Option<IpAddr>,
     name: TlsName<'static>,
-    tls: TlsConnector,
+    connector: Connector,
+    /// Whether the last connection went to the API port in place of the listener for proxies.
+    fell_back: AtomicBool,
     pool: Mutex<Vec<Wire>>,
 }
 
 impl Upstream {
-    /// Creates a pool. `name` is the expected TLS name, and `source` the local address to connect from.
+    /// Creates a pool. `name` is the expected TLS name.
     pub(crate) fn new(
         address: Address,
-        source: Option<IpAddr>,
         name: TlsName<'static>,
-        tls: TlsConnector,
+        connector: Connector,
     ) -> Arc<Self> {
-        Arc::new(Self { address, source, name, tls, pool: Mutex::default() })
+        Arc::new(Self { address, name, connector, fell_back: AtomicBool::new(false), pool: Mutex::default() })
     }
 
     /// Returns the most recently used connection that is ready, or a new one.
@@ -89,7 +95,7 @@ impl Upstream {
         loop {
             let pooled = self.pool().pop();
             let Some(mut wire) = pooled else { break };
-            if wire.used.elapsed() < IDLE && poll_fn(|cx| Poll::Ready(wire.usable(cx))).await {
+            if wire.is_current(Instant::now()) && poll_fn(|cx| Poll::Ready(wire.usable(cx))).await {
                 return Ok(wire);
             }
         }
@@ -112,29 +118,25 @@ impl Upstream {
     }
 
     async fn connect(&self) -> Result<Wire, ConnectError> {
-        let tcp = match self.source {
-            Some(source) => from(source, &self.address.to_string()).await?,
-            None => TcpStream::connect(self.address.to_string()).await?,
-        };
-        tcp.set_nodelay(true)?;
-        let tls = self.tls.connect(self.name.clone(), tcp).await?;
-        let (sender, connection) =
-            Builder::new().max_buf_size(HEAD).handshake(TokioIo::new(tls)).await?;
-        Ok(Wire { sender, connection: Some(Box::new(connection)), used: Instant::now() })
+        let (wire, problem) = self.connector.connect(&self.address, &self.name).await?;
+        let fell_back = self.fell_back.swap(problem.is_some(), Ordering::Relaxed);
+        let server = &self.address;
+        match &problem {
+            Some(error) if !fell_back => warn!(
+                %server,
+                "cannot use the server's listener for proxies, so it does not see the addresses and certificates \
+                 of clients: {}",
+                chain(error)
+            ),
+            None if fell_back => info!(%server, "the server's listener for proxies is available"),
+            Some(_) | None => {}
+        }
+        Ok(Wire { until: problem.map(|_| Instant::now() + FALLBACK), ..wire })
     }
 
     fn pool(&self) -> MutexGuard<'_, Vec<Wire>> {
         self.pool.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// Connects from one of this machine's addresses.
-async fn from(source: IpAddr, to: &str) -> io::Result<TcpStream> {
-    let mut found = tokio::net::lookup_host(to).await?;
-    let to = found.find(|to| to.is_ipv4() == source.is_ipv4());
-    let socket = if source.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    socket.bind((source, 0).into())?;
-    socket.connect(to.ok_or(io::ErrorKind::AddrNotAvailable)?).await
 }
 
 /// A pending response.
@@ -148,9 +150,33 @@ pub(crate) struct Wire {
     /// The connection, or `None` once it has closed.
     connection: Option<Box<Connection<TokioIo<TlsStream<TcpStream>>, RequestBody>>>,
     used: Instant,
+    /// When it is replaced even if it is busy.
+    until: Option<Instant>,
 }
 
 impl Wire {
+    /// Starts HTTP/1.1 on a connection.
+    pub(crate) async fn over(tls: TlsStream<TcpStream>) -> Result<Self, ConnectError> {
+        let (sender, connection) =
+            Builder::new().max_buf_size(HEAD).handshake(TokioIo::new(tls)).await?;
+        Ok(Self { sender, connection: Some(Box::new(connection)), used: Instant::now(), until: None })
+    }
+
+    /// Sends a request whose response has no body, and waits until the connection is ready for the next one.
+    pub(crate) async fn exchange(&mut self, request: Request<RequestBody>) -> Result<(), Failure> {
+        let mut reply = self.send(request);
+        poll_fn(|cx| self.poll_reply(&mut reply, cx)).await?;
+        poll_fn(|cx| {
+            self.drive(cx);
+            self.sender.poll_ready(cx).map_err(|_| Failure::Broken)
+        })
+        .await
+    }
+
+    fn is_current(&self, now: Instant) -> bool {
+        now.duration_since(self.used) < IDLE && self.until.is_none_or(|until| now < until)
+    }
+
     /// Queues a request. It is sent when the reply is polled.
     pub(crate) fn send(&mut self, request: Request<RequestBody>) -> Reply {
         Box::pin(self.sender.try_send_request(request))

@@ -1,37 +1,30 @@
 //! The servers behind a proxy. The set can change at run time.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use rustls::ClientConfig;
 use rustls_pki_types::ServerName as TlsName;
 use tokio::sync::watch;
-use tokio_rustls::TlsConnector;
 
 use crate::BindError;
-use crate::config::Server;
+use crate::config::{Config, Server};
+use crate::connect::Connector;
 use crate::upstream::Upstream;
 
 /// All servers, in configuration order.
 pub(crate) struct Upstreams {
-    tls: TlsConnector,
-    /// The local address to connect from.
-    source: Option<IpAddr>,
+    connector: Connector,
     all: watch::Sender<Vec<Arc<Upstream>>>,
 }
 
 impl Upstreams {
     /// Creates the pools. `trust` specifies which certificates are trusted.
     pub(crate) fn new(
-        servers: &[Server],
-        source: Option<IpAddr>,
+        config: &Config,
         trust: &ClientConfig,
     ) -> Result<Self, BindError> {
-        let mut tls = trust.clone();
-        tls.alpn_protocols = vec![b"http/1.1".to_vec()];
-        let (tls, all) = (TlsConnector::from(Arc::new(tls)), watch::Sender::default());
-        let all = Self { tls, source, all };
-        all.set_servers(servers)?;
+        let all = Self { connector: Connector::new(config, trust), all: watch::Sender::default() };
+        all.set_servers(&config.servers)?;
         Ok(all)
     }
 
@@ -43,7 +36,7 @@ impl Upstreams {
             let (name, tls_name) = (server.name.clone(), server.tls_name.clone());
             let tls = TlsName::try_from(tls_name.clone());
             let tls = tls.map_err(|_| BindError::TlsName { server: name, tls_name })?;
-            all.push(Upstream::new(server.address.clone(), self.source, tls, self.tls.clone()));
+            all.push(Upstream::new(server.address.clone(), tls, self.connector.clone()));
         }
         self.all.send_replace(all);
         Ok(())

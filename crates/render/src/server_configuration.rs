@@ -8,6 +8,7 @@
 //! - The mode of a unix socket applies only if its user and group are also set.
 //! - A second TCP listener opens a second Raft port, so administration uses a unix socket.
 
+mod forwarding;
 mod plugins;
 mod seal;
 mod trial;
@@ -19,6 +20,7 @@ use vaultyard_model::cluster::reloaded;
 use vaultyard_model::layout::ServerPlace;
 use vaultyard_model::{Cluster, Layout, Software, Value};
 
+pub(crate) use forwarding::ProxyListener;
 pub use plugins::plugin_files;
 pub use trial::configuration_to_try;
 
@@ -72,6 +74,7 @@ pub struct Owner {
 }
 
 /// A server's listen and advertised addresses.
+#[derive(Default)]
 pub(crate) struct Endpoints {
     /// The Raft node ID.
     pub(crate) node: String,
@@ -87,6 +90,8 @@ pub(crate) struct Endpoints {
     pub(crate) others: Vec<String>,
     /// The networks whose `X-Forwarded-For` is trusted. If empty, the header is ignored.
     pub(crate) believed: Vec<String>,
+    /// A second listener, for proxies that have no fixed address.
+    pub(crate) proxies: Option<ProxyListener>,
     /// The header in which those networks forward a client's certificate. A source address proves little on a shared
     /// machine, so the header's name is a secret between the servers and the proxy.
     pub(crate) certificates: Option<String>,
@@ -118,6 +123,7 @@ pub fn server_configuration(
         listen_cluster: place.cluster.to_string(),
         others: others.map(|other| url(other.api)).collect(),
         believed: vec![single(layout.proxy.ip())],
+        proxies: None,
         certificates: certificates.map(str::to_owned),
     };
     configuration(cluster, &endpoints, paths, owner)
@@ -159,6 +165,9 @@ pub(crate) fn configuration(
     owner: Owner,
 ) -> String {
     let mut all = owned(cluster, endpoints, paths, owner);
+    if let Some(Json::Array(listeners)) = all.get_mut("listener") {
+        listeners.extend(endpoints.proxies.as_ref().map(|it| it.stanza(cluster, paths)));
+    }
     if let Value::Map(own) = &cluster.servers.configuration {
         for (key, value) in own {
             all.entry(key.as_str()).or_insert_with(|| to_json(value));

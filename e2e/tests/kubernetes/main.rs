@@ -5,6 +5,7 @@ mod all_clusters;
 mod bad_input;
 mod certificate_authority;
 mod changes;
+mod clients;
 mod controllers;
 mod courses;
 mod delivery;

@@ -52,6 +52,11 @@ pub(super) fn for_proxies(
     Ok(both.map(|(name, wanted)| (name.to_owned(), wanted)).into())
 }
 
+/// Returns the proxies' client certificate for servers, which the forwarding CA issues.
+pub(super) fn for_forwarding(cluster: &Cluster) -> BTreeMap<String, Wanted> {
+    [(proxy::FORWARDING.to_owned(), identities::wanted_of_proxies(&cluster.name))].into()
+}
+
 fn name(text: &str) -> Result<DnsName, Failure> {
     DnsName::new(text).map_err(failed)
 }

@@ -74,6 +74,7 @@ fn config(cluster: &Cluster, layout: &Layout, certificates: Option<HeaderName>) 
         servers: servers(layout),
         serving: proxy::serving(&cluster.servers, certificates),
         source: Some(layout.proxy.ip()),
+        forwarding: None,
         https_only: false,
     }
 }

@@ -6,6 +6,7 @@
 mod certificates;
 mod clients;
 mod faithful;
+mod forwarding;
 mod held;
 mod leaders;
 mod made_up;

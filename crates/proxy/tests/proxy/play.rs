@@ -19,7 +19,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::Proxy as Limits;
-use vaultyard_proxy::{Config, Ending, Handle, Metrics, Proxy, Serving};
+use vaultyard_proxy::{Config, Ending, Forwarding, Handle, Metrics, Proxy, Serving};
 
 use crate::server::{Role, Server};
 use crate::tls::Authority;
@@ -74,7 +74,17 @@ impl Play {
         serving: Serving,
         set: impl FnOnce(Proxy) -> Proxy,
     ) -> Self {
-        let authority = Authority::new();
+        Self::start_forwarding((Authority::new(), None), limits, roles, serving, set).await
+    }
+
+    /// Like `start_before`, with the given CA and listener for proxies.
+    pub(crate) async fn start_forwarding(
+        (authority, forwarding): (Authority, Option<Forwarding>),
+        limits: Limits,
+        roles: &[Role],
+        serving: Serving,
+        set: impl FnOnce(Proxy) -> Proxy,
+    ) -> Self {
         let mut servers = Vec::new();
         for role in roles {
             servers.push(Server::start(&authority, *role).await);
@@ -93,6 +103,7 @@ impl Play {
                 .collect(),
             serving,
             source: None,
+            forwarding,
             https_only: true,
         };
         let mut registry = Registry::default();

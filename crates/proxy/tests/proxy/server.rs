@@ -85,11 +85,15 @@ impl Drop for Server {
 
 impl Server {
     pub(crate) async fn start(authority: &Authority, role: Role) -> Self {
+        Self::with_tls(authority.server("server.test"), role).await
+    }
+
+    pub(crate) async fn with_tls(tls: Arc<rustls::ServerConfig>, role: Role) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let seen = Seen::default();
         let state = Arc::new(Mutex::new(State { role, pace: Duration::ZERO, seen }));
-        let tls = TlsAcceptor::from(authority.server("server.test"));
+        let tls = TlsAcceptor::from(tls);
         let task = tokio::spawn(accept(listener, tls, Arc::clone(&state)));
         Self { address, state, task }
     }

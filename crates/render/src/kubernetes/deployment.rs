@@ -136,7 +136,9 @@ pub fn public_secret(cluster: &Cluster, names: &Names) -> Option<String> {
 fn proxy_configuration_hash(cluster: &Cluster) -> String {
     let Cluster { name, namespace, servers, ingress, .. } = cluster;
     let front = if cluster.front_ends_tls() { " https-only" } else { "" };
-    hash(&format!("{name} {namespace} {} {:?}{front}", servers.replicas.count(), ingress.proxy))
+    let forwards = servers.software.takes_certificates(&servers.version);
+    let certificates = if forwards { "" } else { " no-certificates" };
+    hash(&format!("{name} {namespace} {} {:?}{front}{certificates}", servers.replicas.count(), ingress.proxy))
 }
 
 /// Returns how long a terminating proxy keeps serving normally.

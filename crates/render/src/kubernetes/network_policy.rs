@@ -24,7 +24,7 @@ use super::labels::{Component, Scope, metadata, pods_of, pods_of_all};
 use super::names::Names;
 use super::object::Object;
 use super::optional::scrapers;
-use super::pod::{API, CLUSTER, PROBES, UNSEALER};
+use super::pod::{API, CLUSTER, FORWARDING, PROBES, UNSEALER};
 use super::ports::Ports;
 use super::release::Release;
 
@@ -85,7 +85,7 @@ fn servers(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
                 cluster,
                 vec![
                     from(vec![own.clone()], &[API, CLUSTER, UNSEALER]),
-                    from(vec![proxy], &[API, UNSEALER]),
+                    from(vec![proxy], &[API, UNSEALER, FORWARDING.into()]),
                     from(controllers, &[API, UNSEALER, PROBES]),
                 ],
             ),
@@ -114,7 +114,7 @@ fn proxies(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
             scope: Scope::Application,
             name: names.proxy(),
             ingress: with_metrics(cluster, vec![from(clients, &[API])]),
-            egress: vec![to(vec![own], &[API, UNSEALER]), resolving(ports)],
+            egress: vec![to(vec![own], &[API, UNSEALER, FORWARDING.into()]), resolving(ports)],
         },
     )
 }

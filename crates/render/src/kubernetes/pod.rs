@@ -22,6 +22,8 @@ pub const API: i32 = API_PORT as i32;
 pub const CLUSTER: i32 = CLUSTER_PORT as i32;
 /// The port of the unsealer's peer API, which uses mutual TLS.
 pub const UNSEALER: i32 = 8203;
+/// The port of a server's listener for proxies, which uses mutual TLS.
+pub const FORWARDING: u16 = 8205;
 /// The plain HTTP port for probes, such as `/alive` and `/ready`, and for metrics.
 pub const PROBES: i32 = 8204;
 /// The directory of the document.

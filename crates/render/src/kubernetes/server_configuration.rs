@@ -5,13 +5,13 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use aws_lc_rs::digest::{SHA256, digest};
-use vaultyard_model::cluster::{Network, Seal};
+use vaultyard_model::cluster::Seal;
 use vaultyard_model::layout::{API_PORT, CLUSTER_PORT};
 use vaultyard_model::{Cluster, ServerName, Value};
 
 use super::names::Names;
 use super::{pod, server_pod};
-use crate::server_configuration::{Endpoints, Owner, Paths, configuration, restarting};
+use crate::server_configuration::{Endpoints, Owner, Paths, ProxyListener, configuration, restarting};
 
 /// The file that `prepare` writes and the server reads.
 pub const FILE: &str = "/vaultyard/run/server.json";
@@ -21,6 +21,12 @@ pub const FILE: &str = "/vaultyard/run/server.json";
 pub const LOG_FILE: &str = "server.log";
 /// The log is in memory, so it is rotated at this size.
 const LOG_BYTES: i64 = 512 << 10;
+
+/// The name of the forwarding CA's file, both in the servers' Secret and next to [`FILE`].
+pub const FORWARDING_CA: &str = "forwarding-ca.crt";
+/// The header in which proxies forward a client's certificate (RFC 9440). Only the listener for proxies reads it, so
+/// its name need not be secret.
+pub const CERTIFICATE_HEADER: &str = "Client-Cert";
 
 /// Where `prepare` puts plugins: on the volume, so that a server starts without their registry.
 pub const PLUGINS_FOLDER: &str = "/vaultyard/data/declared-plugins";
@@ -41,13 +47,10 @@ pub fn paths() -> Paths {
 /// Renders the configuration of this pod's server. It has no `retry_join`: pods start slowly, and a server that joins
 /// automatically just as the unsealer joins it fails at the second attempt and hangs.
 ///
-/// `believed` are the proxies' networks, from which `X-Forwarded-For` is trusted. Pod addresses change on every
-/// restart, so the proxies cannot be listed individually. Without a network, the header is ignored and audit entries
-/// show the proxy as the client.
+/// Only the listener for proxies trusts forwarded client information.
 pub fn server_configuration(
     cluster: &Cluster,
     server: &ServerName,
-    believed: &[Network],
     paths: &Paths,
 ) -> String {
     let names = Names::for_cluster(cluster);
@@ -60,7 +63,13 @@ pub fn server_configuration(
         listen_api: format!("0.0.0.0:{API_PORT}"),
         listen_cluster: format!("0.0.0.0:{CLUSTER_PORT}"),
         others: Vec::new(),
-        believed: believed.iter().map(|net| format!("{}/{}", net.address, net.prefix)).collect(),
+        believed: Vec::new(),
+        proxies: Some(ProxyListener {
+            listen: format!("0.0.0.0:{}", pod::FORWARDING),
+            listen_cluster: format!("127.0.0.1:{}", pod::FORWARDING + 1),
+            authority: format!("{}/{FORWARDING_CA}", server_pod::RUN_FOLDER),
+            header: CERTIFICATE_HEADER,
+        }),
         certificates: None,
     };
     written(&with_log_file(cluster, paths), &endpoints, paths)
@@ -113,6 +122,7 @@ pub fn throw_away(
         listen_cluster: raft.to_string(),
         others: Vec::new(),
         believed: Vec::new(),
+        proxies: None,
         certificates: None,
     };
     written(cluster, &endpoints, paths)
@@ -128,6 +138,8 @@ pub fn configuration_hash(cluster: &Cluster) -> String {
         listen_cluster: format!("0.0.0.0:{CLUSTER_PORT}"),
         others: Vec::new(),
         believed: Vec::new(),
+        // It changes only with the images, which replace the pods anyway.
+        proxies: None,
         certificates: None,
     };
     let shared = written(cluster, &shared, &paths());
@@ -149,19 +161,20 @@ mod tests {
     #[test]
     fn servers_in_pods_join_each_other_by_name() {
         let cluster = sample::cluster(3);
-        let text = server_configuration(&cluster, &cluster.name.server(1), &[], &paths());
+        let text = server_configuration(&cluster, &cluster.name.server(1), &paths());
         sample::golden("kubernetes/server-2-of-3.json", &text);
     }
 
     #[test]
-    fn forwarded_addresses_are_trusted_from_the_given_networks() {
+    fn only_the_listener_that_requires_a_proxys_certificate_trusts_forwarded_headers() {
         let cluster = sample::cluster(1);
-        let networks = [Network::parse("10.244.0.0/16").unwrap()];
-        let text = server_configuration(&cluster, &cluster.name.server(0), &networks, &paths());
+        let text = server_configuration(&cluster, &cluster.name.server(0), &paths());
         let all: serde_json::Value = serde_json::from_str(&text).unwrap();
-        let tcp = &all["listener"][0]["tcp"];
-        assert_eq!(tcp["x_forwarded_for_authorized_addrs"], serde_json::json!(["10.244.0.0/16"]));
-        assert_eq!(tcp["x_forwarded_for_reject_not_present"], false);
+        let listeners = all["listener"].as_array().unwrap().iter();
+        let trusting: Vec<_> = listeners.filter(|it| it.to_string().contains("x_forwarded")).collect();
+        let [only] = trusting[..] else { panic!("{trusting:?}") };
+        assert_eq!(only["tcp"]["tls_require_and_verify_client_cert"], true);
+        assert_eq!(only["tcp"]["tls_client_ca_file"], "/vaultyard/run/forwarding-ca.crt");
     }
 
     #[test]

@@ -459,7 +459,6 @@ fn only_the_servers_mount_the_seal_files() {
     let text = server_configuration::server_configuration(
         &cluster,
         &server,
-        &[],
         &server_configuration::paths(),
     );
     let token = format!("file://{}/token", server_pod::SEAL_FILES_FOLDER);

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use vaultyard_durable as durable;
 use vaultyard_model::ServerName;
 use vaultyard_model::observed::DAMAGED_STORAGE;
+use vaultyard_render::kubernetes::server_configuration::FORWARDING_CA;
 use vaultyard_render::server_configuration::reported_again;
 
 use super::host::remove;
@@ -102,6 +103,9 @@ fn write_files(
     // Mounted into the server's container, which is created later.
     durable::make_private_folder(&paths.reviewer()).map_err(at(&paths.reviewer()))?;
     deliver_certificates(paths, server)?;
+    // A server reads this file only at startup.
+    let (forwarding, pem) = (paths.forwarding_authority(), read_mounted(paths, FORWARDING_CA)?);
+    durable::replace(&forwarding, &pem, durable::PUBLIC).map_err(at(&forwarding))?;
     durable::replace(file, configuration.as_bytes(), durable::PRIVATE).map_err(at(file))?;
     // A server that starts with this configuration needs no reload.
     record_reload(paths)
@@ -172,14 +176,9 @@ pub fn record_reload(paths: &Paths) -> Result<(), FilesError> {
 /// # Errors
 /// Fails if the certificate is missing or cannot be copied. The server's files are then unchanged.
 pub fn deliver_certificates(paths: &Paths, server: &ServerName) -> Result<Delivered, FilesError> {
-    let source = |file: String| {
-        let path = paths.certificates().join(&file);
-        let found = durable::read(&path).map_err(at(&path))?;
-        found.ok_or(FilesError::NoCertificate { file })
-    };
-    let key = source(format!("{server}.key"))?;
-    let certificate = source(format!("{server}.crt"))?;
-    let authority = source("ca.crt".to_owned())?;
+    let key = read_mounted(paths, &format!("{server}.key"))?;
+    let certificate = read_mounted(paths, &format!("{server}.crt"))?;
+    let authority = read_mounted(paths, "ca.crt")?;
     let files = [
         (paths.served_authority(), authority, durable::PUBLIC),
         (paths.served_key(), key, durable::PRIVATE),
@@ -195,6 +194,13 @@ pub fn deliver_certificates(paths: &Paths, server: &ServerName) -> Result<Delive
         files.each_ref().map(|(path, bytes, mode)| (path.as_path(), bytes.as_slice(), *mode));
     durable::replace_together(&files).map_err(at(&paths.served_certificate()))?;
     Ok(Delivered::Changed)
+}
+
+/// Reads an entry of the servers' Secret.
+fn read_mounted(paths: &Paths, file: &str) -> Result<Vec<u8>, FilesError> {
+    let path = paths.certificates().join(file);
+    let found = durable::read(&path).map_err(at(&path))?;
+    found.ok_or_else(|| FilesError::NoCertificate { file: file.to_owned() })
 }
 
 /// Records this server as the volume's owner if it has none, and fails if it has another.
@@ -235,7 +241,7 @@ mod tests {
         for mount in ["data", "run", "certificates"] {
             fs::create_dir(folder.join(mount)).unwrap();
         }
-        for file in ["vault-0.crt", "vault-0.key", "vault-1.crt", "vault-1.key", "ca.crt"] {
+        for file in ["vault-0.crt", "vault-0.key", "vault-1.crt", "vault-1.key", "ca.crt", FORWARDING_CA] {
             fs::write(paths.certificates().join(file), file).unwrap();
         }
         paths
@@ -254,6 +260,7 @@ mod tests {
         assert_eq!(read(paths.served_certificate()), "vault-1.crt");
         assert_eq!(read(paths.served_key()), "vault-1.key");
         assert_eq!(read(paths.served_authority()), "ca.crt");
+        assert_eq!(read(paths.forwarding_authority()), FORWARDING_CA);
     }
 
     /// Returns a formatted configuration with this log level and maximum lease TTL.

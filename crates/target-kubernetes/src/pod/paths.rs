@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use vaultyard_render::kubernetes::server_configuration::LOG_FILE;
+use vaultyard_render::kubernetes::server_configuration::{FORWARDING_CA, LOG_FILE};
 use vaultyard_render::kubernetes::server_pod::REVIEWER;
 use vaultyard_render::server_configuration::AUDIT_FILE;
 
@@ -142,6 +142,11 @@ impl Paths {
     /// The CA that servers trust.
     pub fn served_authority(&self) -> PathBuf {
         self.run().join("ca.pem")
+    }
+
+    /// The CA of the proxies' client certificate, as the server loaded it at startup.
+    pub fn forwarding_authority(&self) -> PathBuf {
+        self.run().join(FORWARDING_CA)
     }
 
     /// The files that the server's `kubernetes` auth method sees at the standard service account token path.

@@ -46,11 +46,12 @@ pub(super) async fn rows(found: &ClusterHandle) -> Result<Vec<ListedCertificate>
             let leaf = entry.trim_end_matches(".crt");
             let holder = match leaf {
                 // Skip the trusted CAs that are stored with a leaf certificate.
-                "ca" | "clients" if secret != names.authority() => continue,
+                "ca" | "clients" | "forwarding-ca" if secret != names.authority() => continue,
                 _ if secret == names.authority() => format!("{} CA", leaf.replace('-', " ")),
                 "tls" if secret == names.public_certificate() => PUBLIC.to_owned(),
                 "tls" => "proxy".to_owned(),
                 "client" => "proxy to unsealer".to_owned(),
+                "forwarding" => "proxy to server".to_owned(),
                 other => other.to_owned(),
             };
             let certificate = read(&pem)?;
