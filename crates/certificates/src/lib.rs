@@ -5,6 +5,7 @@
 //! | [`wanted`] | specifies the desired leaves | none |
 //! | [`inspect`] | parses certificates | none |
 //! | [`renew`] | decides whether and why to reissue a leaf | none |
+//! | [`expiry`] | decides when an expiring certificate needs an operator | none |
 //! | [`store`] | stores keys and certificates in a directory or in memory | files |
 //! | [`acme`] | obtains leaves from a publicly trusted CA | network |
 //! | [`authority`] | root, server CA and client CA; issues leaves | through [`store`] |
@@ -20,6 +21,7 @@
 
 pub mod acme;
 pub mod authority;
+pub mod expiry;
 pub mod handshake;
 pub mod inspect;
 pub mod leaf;

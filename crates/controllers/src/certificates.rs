@@ -298,7 +298,8 @@ impl Reconciler {
         let (mut data, mut due) = (BTreeMap::new(), None);
         for (content, authority) in parts {
             let UpToDate { entries, leaves, next } =
-                reconcile_leaves(&present, &content, authority, &*self.random, now).map_err(failed)?;
+                reconcile_leaves(&present, &content, authority, &*self.random, now)
+                    .map_err(failed)?;
             for (holder, (certificate, ensured)) in &leaves {
                 if let Ensured::Issued(reason) = ensured {
                     info!(holder, %reason, serial = certificate.serial, "certificate issued");

@@ -9,34 +9,6 @@ use prometheus_client::registry::Registry;
 use vaultyard_api::Listed;
 use vaultyard_model::observed::{ServerSeen, State};
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Holder {
-    certificate: String,
-}
-
-/// The expiry times of the served certificates.
-#[derive(Clone, Default)]
-pub(crate) struct Expiries(Family<Holder, Gauge>);
-
-impl Expiries {
-    /// Registers the gauges.
-    pub(crate) fn register(registry: &mut Registry) -> Self {
-        let all = Self::default();
-        registry.register(
-            "certificate_expiry_timestamp_seconds",
-            "When the served certificate expires, in seconds since 1970",
-            all.0.clone(),
-        );
-        all
-    }
-
-    /// Sets the expiry time of the certificate that `holder` serves.
-    pub(crate) fn set(&self, holder: &str, until: Timestamp) {
-        let holder = Holder { certificate: holder.to_owned() };
-        self.0.get_or_create(&holder).set(until.as_second());
-    }
-}
-
 /// Registers a server's state as 0/1 gauges. A server that does not respond counts as sealed.
 pub fn server(registry: &mut Registry, seen: Option<&ServerSeen>) {
     let state = seen.and_then(ServerSeen::state);
@@ -122,8 +94,6 @@ mod tests {
         });
         let mut registry = Registry::with_prefix("vaultyard");
         server(&mut registry, seen.as_ref());
-        Expiries::register(&mut registry)
-            .set("vault-0", Timestamp::from_second(1_800_000_000).unwrap());
         let mut text = String::new();
         encode(&mut text, &registry).unwrap();
         text
@@ -173,11 +143,7 @@ mod tests {
     #[test]
     fn the_metrics_that_alerts_query_exist() {
         let leader = text(Some(State::Active));
-        for line in [
-            "vaultyard_server_sealed 0",
-            "vaultyard_server_leader 1",
-            "vaultyard_certificate_expiry_timestamp_seconds{certificate=\"vault-0\"} 1800000000",
-        ] {
+        for line in ["vaultyard_server_sealed 0", "vaultyard_server_leader 1"] {
             assert!(leader.contains(line), "{leader}");
         }
         let mut registry = Registry::with_prefix("vaultyard");

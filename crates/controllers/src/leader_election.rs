@@ -13,6 +13,7 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::controllers::Controller;
 use vaultyard_render::kubernetes::labels::labels;
 use vaultyard_render::kubernetes::names::COMMON_LABELS;
+use vaultyard_runtime::expiry::Expiries;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
 use vaultyard_runtime::metrics::{self, Conditions};
 use vaultyard_runtime::stops::Stops;
@@ -44,6 +45,8 @@ pub struct Context {
     pub(crate) status: watch::Sender<Option<Status>>,
     /// The state of this controller's reconcilers as JSON, for the cluster controller.
     pub(crate) reconcilers: watch::Sender<Option<String>>,
+    /// The expiry of the certificates that only this controller can read.
+    pub(crate) expiries: Expiries,
 }
 
 impl Context {
@@ -57,7 +60,15 @@ impl Context {
         let api = Api::in_cluster().map_err(failed)?;
         let (blocking_error, corrected) = (BlockingError::default(), Counter::default());
         let (status, reconcilers) = (watch::channel(None).0, watch::channel(None).0);
-        Ok(Self { api, names, blocking_error, corrected, status, reconcilers })
+        Ok(Self {
+            api,
+            names,
+            blocking_error,
+            corrected,
+            status,
+            reconcilers,
+            expiries: Expiries::default(),
+        })
     }
 }
 
@@ -87,6 +98,7 @@ where
     );
     let (blocking_error, corrected) = (context.blocking_error.clone(), context.corrected.clone());
     let (turn, status) = (leads.clone(), context.status.clone());
+    let expiries = context.expiries.clone();
     tokio::spawn(probes::answer(listener, move |path| {
         std::future::ready(match path.as_str() {
             "/ready" => Some(probes::readiness(blocking_error.get().as_deref())),
@@ -97,6 +109,7 @@ where
                 // A former leader's status is stale.
                 if leads {
                     registry.register_collector(Box::new(Conditions(status.subscribe())));
+                    registry.register_collector(Box::new(expiries.clone()));
                 }
                 Some(metrics::text(&registry))
             }

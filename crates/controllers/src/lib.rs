@@ -12,6 +12,7 @@ pub mod declared;
 pub mod delivery;
 pub mod draining;
 pub mod error;
+mod expiry;
 pub mod gauges;
 pub mod holding;
 pub mod holds;

@@ -3,10 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use jiff::Timestamp;
-use vaultyard_certificates::Leaf;
 use vaultyard_certificates::leaf::LeafError;
 use vaultyard_certificates::tls::{ByHost, Swappable};
+use vaultyard_certificates::{Certificate, Leaf};
 use vaultyard_model::chain;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_render::kubernetes::pod::PUBLIC_FOLDER;
@@ -18,9 +17,8 @@ use vaultyard_runtime::system::SystemClock;
 pub(crate) struct Mounted {
     folder: PathBuf,
     name: String,
-    serial: String,
-    /// The expiry time.
-    pub(crate) until: Timestamp,
+    /// The fields of the current certificate.
+    pub(crate) certificate: Certificate,
     /// The current certificate.
     pub(crate) shown: Arc<Swappable>,
 }
@@ -31,8 +29,7 @@ impl Mounted {
         let leaf = Leaf::load_named(folder, name).map_err(failed)?;
         let shown = Arc::new(identities::shown(&leaf)?);
         let (folder, name) = (folder.to_owned(), name.to_owned());
-        let (serial, until) = (leaf.certificate.serial, leaf.certificate.not_after);
-        Ok(Self { folder, name, serial, until, shown })
+        Ok(Self { folder, name, certificate: leaf.certificate, shown })
     }
 
     /// Like [`Self::open`], but presents the certificate `stand_in` for as long as `name` is missing.
@@ -44,11 +41,10 @@ impl Mounted {
     /// Reloads the certificate if it has changed.
     pub(crate) fn follow(&mut self) -> Result<(), String> {
         let leaf = Leaf::load_named(&self.folder, &self.name).map_err(|error| chain(&error))?;
-        if leaf.certificate.serial != self.serial {
+        if leaf.certificate.serial != self.certificate.serial {
             let pair = leaf.pair().map_err(|error| chain(&error))?;
             self.shown.replace(&pair).map_err(|error| chain(&error))?;
-            self.until = leaf.certificate.not_after;
-            self.serial = leaf.certificate.serial;
+            self.certificate = leaf.certificate;
         }
         Ok(())
     }

@@ -16,12 +16,12 @@ use vaultyard_proxy::{Config, Ending, Forwarding, Handle, Metrics, Server};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::deployment::{LINGER_SECONDS, shows_public_certificate};
 use vaultyard_render::kubernetes::server_configuration::CERTIFICATE_HEADER;
+use vaultyard_runtime::expiry::{Expiries, Expiry, Replacement};
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::proxy::{self, Parts};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::{metrics, system};
 
-use super::gauges::Expiries;
 use super::holding::Holding;
 use super::mounted::{Mounted, Public};
 use super::trusted::{MountedRoots, Trusted};
@@ -67,7 +67,8 @@ pub async fn run() -> Result<(), Failure> {
     let roots = MountedRoots::new(file, root, roots);
     let mut registry = Registry::default();
     let counts = registry.sub_registry_with_prefix("vaultyard");
-    let expiries = Expiries::register(counts);
+    let expiries = Expiries::default();
+    counts.register_collector(Box::new(expiries.clone()));
     let sites = sites::for_cluster(&cluster)?;
     let servers = Names::for_cluster(&cluster).servers_host();
     tokio::select! {
@@ -201,7 +202,10 @@ async fn follow(
                 tracing::warn!("{error}");
             }
         }
-        expiries.set("proxy", all[0].until);
+        let named = ["proxy", "proxy-to-unsealer", "proxy-to-server"].into_iter().zip(&all);
+        let named =
+            named.map(|(name, it)| Expiry::new(name, Replacement::Automatic, &it.certificate));
+        expiries.set(named.collect());
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -4,6 +4,7 @@
 mod addresses;
 mod asked;
 mod by_proxies;
+mod expiry;
 mod load_balancer;
 mod reachability;
 mod sources;
@@ -27,6 +28,7 @@ use vaultyard_model::cluster::Existing;
 use vaultyard_model::port::reconciler::{Report, Waiting};
 use vaultyard_plan::reconcilers::{self, Row};
 use vaultyard_render::kubernetes::pod::PROVIDER_FOLDER;
+use vaultyard_runtime::expiry::ExpiryCheck;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::reconcilers::names::Desired;
 use vaultyard_runtime::reconcilers::public_endpoint::EndpointPorts;
@@ -41,6 +43,7 @@ use crate::certificates::MANAGER;
 use crate::error::ControllerError;
 use crate::trust;
 use by_proxies::ByProxies;
+use expiry::PublicInventory;
 use load_balancer::LoadBalancer;
 use reachability::Reachability;
 use store::{ExistingSecret, KubernetesStore};
@@ -100,6 +103,7 @@ impl PublicReconcilers {
         self.task = JoinSet::new();
         self.of = Some(cluster.clone());
         context.reconcilers.send_replace(None);
+        context.expiries.set(Vec::new());
         if ROWS.iter().any(|row| (row.wanted)(cluster)) {
             let cluster = cluster.with_provider_files_in(Path::new(PROVIDER_FOLDER));
             let channels = Channels {
@@ -215,7 +219,7 @@ fn start(
         let reconciler = Reachability::new(cluster.dns.host.clone(), addresses.clone())?;
         running.start(&reconcilers::REACHABILITY, None, reconciler, addresses.clone());
     }
-    let load_balancer = Arc::new(LoadBalancer::new(context, cluster, addresses));
+    let load_balancer = Arc::new(LoadBalancer::new(context, cluster, addresses.clone()));
     let existing = match cluster.existing_certificate() {
         Some(Existing::Secret(name)) => Some(Arc::new(ExistingSecret {
             api: api.clone(),
@@ -237,5 +241,14 @@ fn start(
         instance,
     };
     ports.start(cluster, &mut running)?;
+    let inventory = PublicInventory {
+        context: context.clone(),
+        cluster: cluster.clone(),
+        addresses,
+        public: None,
+    };
+    let check = ExpiryCheck { inventory, metrics: context.expiries.clone() };
+    let renewed = running.report(&reconcilers::PUBLIC_CERTIFICATE);
+    running.start(&reconcilers::EXPIRY, None, check, renewed);
     Ok(running)
 }

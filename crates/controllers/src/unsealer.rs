@@ -35,6 +35,7 @@ use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
 use vaultyard_plan::holds::Holds;
 use vaultyard_plan::reconcilers;
+use vaultyard_runtime::expiry::ExpiryCheck;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::ownership::Stores;
@@ -53,6 +54,7 @@ use vaultyard_vault::Client;
 
 use super::configuring::PodConfiguration;
 use super::delivery::DeliveryReconciler;
+use super::expiry::PodInventory;
 use super::leader_access::LeaderAccess;
 use super::leaving::{self, DepartureReconciler};
 use super::membership::{self, Part, Role};
@@ -410,6 +412,14 @@ impl PodPorts {
             looked: None,
         };
         running.start(&reconcilers::OPERATIONS, server, operations, declared);
+        let inventory = PodInventory {
+            server: pod.server.clone(),
+            paths: paths.clone(),
+            process: host.watch_process(),
+            served: served.clone(),
+        };
+        let check = ExpiryCheck { inventory, metrics: unsealer_api.expiries.clone() };
+        running.start(&reconcilers::EXPIRY, server, check, served.clone());
         let delivery = DeliveryReconciler {
             server: pod.server.clone(),
             paths,

@@ -21,6 +21,7 @@ use vaultyard_model::observed::Observed;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_plan::reconcilers;
 use vaultyard_plan::shutdown::{HandOver, hand_over};
+use vaultyard_runtime::expiry::Expiries;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_runtime::{identities, metrics};
 use vaultyard_target_kubernetes::kind::POD;
@@ -28,7 +29,7 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::blocking_error::BlockingError;
 use super::draining::Draining;
-use super::gauges::{self, Expiries};
+use super::gauges;
 use super::holding::{HELD, HOLD, QUESTION};
 use super::pod::ServerPod;
 use super::probes::{self, HttpResponse};
@@ -56,6 +57,8 @@ pub(crate) struct UnsealerApi {
     blocking_error: BlockingError,
     begun: OnceLock<Begun>,
     draining: Draining,
+    /// The expiry of the pod's certificates.
+    pub(crate) expiries: Expiries,
 }
 
 /// The state that is available once the unsealer has started.
@@ -85,7 +88,13 @@ impl UnsealerApi {
     /// Creates the handlers of an unsealer that has not started yet.
     pub(crate) fn new(pod: Arc<ServerPod>) -> Self {
         let blocking_error = BlockingError::default();
-        Self { pod, blocking_error, begun: OnceLock::new(), draining: Draining::default() }
+        Self {
+            pod,
+            blocking_error,
+            begun: OnceLock::new(),
+            expiries: Expiries::default(),
+            draining: Draining::default(),
+        }
     }
 
     /// Reports, and logs once, why the unsealer cannot start.
@@ -229,12 +238,7 @@ impl UnsealerApi {
         let own = seen.as_ref().and_then(|seen| seen.servers.get(server));
         gauges::server(&mut registry, own);
         gauges::room(&mut registry, own.and_then(|seen| seen.free_bytes));
-        let expiries = Expiries::register(&mut registry);
-        if let Some(begun) = self.begun.get()
-            && let Some(served) = begun.reconciler_reports.served.borrow().get(server)
-        {
-            expiries.set(server.as_str(), served.not_after);
-        }
+        registry.register_collector(Box::new(self.expiries.clone()));
         if let Some(all) = self.begun.get().and_then(|begun| begun.kept_snapshots.borrow().clone())
         {
             gauges::snapshots(&mut registry, &all, SystemClock.now());

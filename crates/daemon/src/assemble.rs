@@ -166,6 +166,8 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     let mut registry = listeners.registry;
     let conditions = Conditions(channels.status.subscribe());
     registry.sub_registry_with_prefix("vaultyard").register_collector(Box::new(conditions));
+    let expiries = Box::new(channels.expiries.clone());
+    registry.sub_registry_with_prefix("vaultyard").register_collector(expiries);
     lasting.spawn(metrics::serve(listeners.metrics, registry));
     let (mut servers, mut supervisors) = (BTreeMap::new(), JoinSet::new());
     start_servers(&target_ports, &channels, &mut servers, &mut supervisors);
@@ -341,6 +343,7 @@ impl Assembly {
             self.public.clone(),
             &mut running,
         );
+        server_reconcilers::start_expiry(target_ports, channels, served.clone(), &mut running);
         let Running { tasks, stop, report_receivers, .. } = running;
         let reconciler_reports = Reports {
             reconcilers: report_receivers

@@ -10,6 +10,7 @@ pub mod change;
 pub mod control;
 pub mod document;
 pub mod error;
+mod expiry;
 pub mod handover;
 pub mod holds;
 pub mod import;

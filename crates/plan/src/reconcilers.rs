@@ -104,6 +104,17 @@ macro_rules! reconciler_table {
         }, per_cluster: ownership::build;
         /// Renews certificates and makes the servers load them.
         CERTIFICATES = row("certificates", ReportScope::OfEveryServer);
+        /// Reports the certificates and CAs that are about to expire.
+        EXPIRY = Row {
+            trusted: true,
+            quiet: true,
+            condition: Some(Shown {
+                kind: "CertificatesValid",
+                holds: ("Valid", "no certificate or CA is about to expire"),
+                waits: ["Expiring", "Expired"],
+            }),
+            ..row("expiry", ReportScope::OfEveryServer)
+        };
         /// Maintains the publicly trusted certificate, if the document requests one.
         PUBLIC_CERTIFICATE = Row {
             wanted: |cluster| !matches!(cluster.certificates.public, Issuer::PrivateCa(_)),

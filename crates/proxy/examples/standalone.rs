@@ -89,7 +89,7 @@ fn config(servers: &[String]) -> Result<Config, Box<dyn Error>> {
         servers: servers.collect::<Result<_, Box<dyn Error>>>()?,
         serving: Serving::default(),
         source: None,
- forwarding: None,
+        forwarding: None,
         https_only: false,
     })
 }

@@ -57,7 +57,12 @@ pub struct Serving {
 impl Default for Serving {
     /// Returns OpenBao's defaults, which trust no proxy.
     fn default() -> Self {
-        Self { request: Duration::from_secs(90), refusals_are_retryable: false, certificates: None, retains_certificates: false }
+        Self {
+            request: Duration::from_secs(90),
+            refusals_are_retryable: false,
+            certificates: None,
+            retains_certificates: false,
+        }
     }
 }
 

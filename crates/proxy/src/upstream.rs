@@ -82,12 +82,14 @@ pub(crate) struct Upstream {
 
 impl Upstream {
     /// Creates a pool. `name` is the expected TLS name.
-    pub(crate) fn new(
-        address: Address,
-        name: TlsName<'static>,
-        connector: Connector,
-    ) -> Arc<Self> {
-        Arc::new(Self { address, name, connector, fell_back: AtomicBool::new(false), pool: Mutex::default() })
+    pub(crate) fn new(address: Address, name: TlsName<'static>, connector: Connector) -> Arc<Self> {
+        Arc::new(Self {
+            address,
+            name,
+            connector,
+            fell_back: AtomicBool::new(false),
+            pool: Mutex::default(),
+        })
     }
 
     /// Returns the most recently used connection that is ready, or a new one.
@@ -159,7 +161,12 @@ impl Wire {
     pub(crate) async fn over(tls: TlsStream<TcpStream>) -> Result<Self, ConnectError> {
         let (sender, connection) =
             Builder::new().max_buf_size(HEAD).handshake(TokioIo::new(tls)).await?;
-        Ok(Self { sender, connection: Some(Box::new(connection)), used: Instant::now(), until: None })
+        Ok(Self {
+            sender,
+            connection: Some(Box::new(connection)),
+            used: Instant::now(),
+            until: None,
+        })
     }
 
     /// Sends a request whose response has no body, and waits until the connection is ready for the next one.

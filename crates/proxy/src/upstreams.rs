@@ -19,10 +19,7 @@ pub(crate) struct Upstreams {
 
 impl Upstreams {
     /// Creates the pools. `trust` specifies which certificates are trusted.
-    pub(crate) fn new(
-        config: &Config,
-        trust: &ClientConfig,
-    ) -> Result<Self, BindError> {
+    pub(crate) fn new(config: &Config, trust: &ClientConfig) -> Result<Self, BindError> {
         let all = Self { connector: Connector::new(config, trust), all: watch::Sender::default() };
         all.set_servers(&config.servers)?;
         Ok(all)

@@ -7,6 +7,7 @@ pub mod background;
 pub mod document;
 pub mod edit;
 pub mod error;
+pub mod expiry;
 pub mod failure;
 pub mod faults;
 pub mod http1;

@@ -1,4 +1,5 @@
-//! Servers see each client's own address and certificate, and believe no forged header.
+//! Servers see each client's own address and certificate, and trust no forged header. Pods export the expiry of their
+//! own certificates.
 
 use std::time::Duration;
 
@@ -67,9 +68,31 @@ pub(crate) fn servers_see_a_clients_address_and_certificate_and_no_forged_one(cl
     let audited = wait("three logins are audited", Duration::from_secs(10), || {
         let log = std::fs::read_to_string(&file).ok()?;
         let entries = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-        let logins = entries.filter(|it| it["type"] == "request" && it["request"]["path"] == "auth/apps/login");
+        let logins = entries
+            .filter(|it| it["type"] == "request" && it["request"]["path"] == "auth/apps/login");
         let addresses: Vec<_> = logins.map(|it| it["request"]["remote_address"].clone()).collect();
         (addresses.len() == 3).then_some(addresses)
     });
     assert!(audited.iter().all(|address| *address == BRIDGE.to_string()), "{audited:?}");
+}
+
+pub(crate) fn pods_export_the_expiry_of_every_certificate(cluster: &Kube) {
+    let _ = cluster.wait_for("valid", |status| status.holds("CertificatesValid") == Some(true));
+    let (server, proxy) = (cluster.server(0), cluster.pods_of(cluster.name(), "proxy").remove(0));
+    let authorities = ["ca", "servers-ca", "clients-ca", "forwarding-ca"];
+    let of_server = [&authorities[..], &["vaultyard", "administrator", &server]].concat();
+    for (pod, names) in
+        [(&server, of_server), (&proxy, vec!["proxy", "proxy-to-unsealer", "proxy-to-server"])]
+    {
+        let address = cluster.pod(pod).unwrap()["status"]["podIP"].as_str().unwrap().to_owned();
+        let metrics = cluster.shell(&format!("curl -sS http://{address}:8204/metrics")).done();
+        for name in names {
+            for metric in ["expiry", "warning"] {
+                let series = format!(
+                    "vaultyard_certificate_{metric}_timestamp_seconds{{certificate=\"{name}\"}}"
+                );
+                assert!(metrics.contains(&series), "{series}: {metrics}");
+            }
+        }
+    }
 }

@@ -43,6 +43,7 @@ fn scenarios_with_a_single_server() {
         &cluster,
         crate::clients::servers_see_a_clients_address_and_certificate_and_no_forged_one,
     );
+    goes_through(&cluster, crate::clients::pods_export_the_expiry_of_every_certificate);
     goes_through(&cluster, safety::a_field_that_was_added_with_kubectl_is_removed);
     goes_through(&cluster, safety::a_deleted_login_is_named_and_repaired);
     goes_through(&cluster, operations::a_deleted_secret_is_found_in_a_snapshot_and_restored);

@@ -36,6 +36,7 @@ fn servers_serve_new_certificates_without_a_restart_or_a_failed_write() {
     let writing = cluster.start_writing();
     writing.wait_for(20);
     cluster.wait_for("serving new certificates", |_, status| {
+        assert_eq!(status.holds("CertificatesValid"), Some(true), "{status:#?}");
         let now = serials(status);
         now.len() == 3 && now.iter().all(|serial| !before.contains(serial)) && status.is_ready()
     });

@@ -53,5 +53,8 @@ pub(crate) fn an_application_logs_in_by_its_own_certificate(home: &Home) {
     // This login would reuse the proxy's connection to the server, on which Vault retains the certificate.
     let none = login("");
     let refusals = ["no client certificate", "client certificate must be supplied"];
-    assert!(none.code != Some(0) && refusals.iter().any(|it| none.stderr.contains(it)), "{none:#?}");
+    assert!(
+        none.code != Some(0) && refusals.iter().any(|it| none.stderr.contains(it)),
+        "{none:#?}"
+    );
 }

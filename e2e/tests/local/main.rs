@@ -15,6 +15,7 @@ mod deleted_secret;
 mod delivery;
 mod disk;
 mod dns;
+mod expiry;
 mod faithful;
 mod faults;
 mod first_run;

@@ -93,7 +93,8 @@ fn pause(kind: Failed, count: usize) -> SignedDuration {
 }
 
 /// Returns when to renew a certificate: at a random time in the server's suggested window (RFC 9773), or else shortly
-/// before two thirds of its lifetime, with jitter to spread the load. `random` is between 0 and 1.
+/// before two thirds of its lifetime, with jitter to spread the load. It is never after three quarters of the lifetime.
+/// `random` is between 0 and 1.
 pub fn renewed_at(
     certificate: &Certificate,
     window: Option<(Timestamp, Timestamp)>,
@@ -106,7 +107,10 @@ pub fn renewed_at(
     let (begin, end) = (certificate.not_before, certificate.not_after);
     let two_thirds = renewal(begin, end);
     match window {
-        Some((from, to)) if from < end => part(from, to.min(end)),
+        // A later renewal would be reported as overdue.
+        Some((from, to)) if from < end => {
+            part(from, to.min(end)).min(end - end.duration_since(begin) / 4)
+        }
         _ => part(two_thirds - two_thirds.duration_since(begin) / 20, two_thirds),
     }
 }

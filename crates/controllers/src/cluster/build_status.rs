@@ -52,6 +52,7 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
             reconcilers.add(row, None, elsewhere.report_for(row));
         }
     }
+    reconcilers.add(&reconcilers::EXPIRY, None, elsewhere.report_for(&reconcilers::EXPIRY));
     if cluster.images.watch.is_some() {
         let (row, controller) = (&reconcilers::IMAGE_POLICY, &scene.image_watch);
         let hindered = controller.blocking_error(Instant::now());

@@ -6,6 +6,7 @@ use vaultyard_model::observed::Observed;
 use vaultyard_model::status::Status;
 use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::holds::Holds;
+use vaultyard_runtime::expiry::Expiries;
 
 /// Watch channels, each with one writer and any number of subscribers.
 pub struct Channels {
@@ -23,6 +24,8 @@ pub struct Channels {
     pub overdue: watch::Sender<bool>,
     /// The seal and the pause.
     pub(crate) holds: watch::Sender<Holds>,
+    /// The expiry of every certificate, for the metrics.
+    pub(crate) expiries: Expiries,
     /// The declared cluster.
     pub(crate) cluster: watch::Sender<Cluster>,
     /// The number of times a document was applied.
@@ -61,6 +64,7 @@ impl Channels {
             end: watch::Sender::new(None),
             overdue: watch::Sender::new(false),
             holds: watch::Sender::new(holds),
+            expiries: Expiries::default(),
             cluster: watch::Sender::new(cluster),
             generation: watch::Sender::new(1),
             without_snapshot: watch::Sender::new(None),

@@ -15,18 +15,21 @@ use vaultyard_model::layout::ServerPlace;
 use vaultyard_model::port::host::{Host, HostError};
 use vaultyard_model::status::CertificateStatus;
 use vaultyard_plan::reconcilers;
+use vaultyard_runtime::expiry::ExpiryCheck;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::reconcilers::reload::Configuration;
 use vaultyard_runtime::reconcilers::served_certificate::Loading;
 use vaultyard_runtime::reconcilers::{Ports, ServerPorts, never, start_per_server};
 use vaultyard_target_local::LocalLauncher;
 
+use super::channels::Channels;
 use super::target_ports::TargetPorts;
 use crate::certificates::{
     CertificateReconciler, Public, ServerCertificate, proxy_certificate_spec, proxy_folder,
     server_certificate_spec,
 };
 use crate::error::DaemonError;
+use crate::expiry::LocalInventory;
 
 /// Starts the reconcilers that both targets run for each server.
 pub(super) fn start_shared(
@@ -95,6 +98,24 @@ pub(super) fn start_certificates(
     };
     running.start(&reconcilers::CERTIFICATES, None, reconciler, never());
     served
+}
+
+/// Starts the check for certificates that are about to expire.
+pub(super) fn start_expiry(
+    target_ports: &TargetPorts,
+    channels: &Channels,
+    served: watch::Receiver<BTreeMap<ServerName, CertificateStatus>>,
+    running: &mut Running,
+) {
+    let inventory = LocalInventory {
+        cluster: channels.cluster.subscribe(),
+        paths: target_ports.paths().clone(),
+        authority: target_ports.prepared.authority.clone(),
+        servers: target_ports.layout().servers.iter().map(|place| place.name.clone()).collect(),
+        served: served.clone(),
+    };
+    let check = ExpiryCheck { inventory, metrics: channels.expiries.clone() };
+    running.start(&reconcilers::EXPIRY, None, check, served);
 }
 
 /// The configuration of one local server.

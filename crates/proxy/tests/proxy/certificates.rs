@@ -53,8 +53,11 @@ async fn a_refused_certificate_login_reports_the_reason() {
 
 #[tokio::test]
 async fn a_server_that_retains_certificates_gets_one_only_with_the_last_request_of_a_connection() {
-    let serving =
-        Serving { certificates: Some(CERTIFICATE), retains_certificates: true, ..Serving::default() };
+    let serving = Serving {
+        certificates: Some(CERTIFICATE),
+        retains_certificates: true,
+        ..Serving::default()
+    };
     let play = Play::start_before(limits(), &[Active], serving, |proxy| proxy).await;
     let (mut client, _) = client(&play, &rustls::version::TLS13).await;
     for (path, needed) in [

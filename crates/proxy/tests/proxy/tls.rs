@@ -60,7 +60,8 @@ impl Authority {
 
     /// Returns a server configuration for this name that requires a client certificate from this CA.
     pub(crate) fn mutual(&self, name: &str) -> Arc<ServerConfig> {
-        let verifier = WebPkiClientVerifier::builder_with_provider(self.roots.clone().into(), provider());
+        let verifier =
+            WebPkiClientVerifier::builder_with_provider(self.roots.clone().into(), provider());
         let tls = ServerConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .unwrap()

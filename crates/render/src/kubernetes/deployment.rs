@@ -138,7 +138,11 @@ fn proxy_configuration_hash(cluster: &Cluster) -> String {
     let front = if cluster.front_ends_tls() { " https-only" } else { "" };
     let forwards = servers.software.takes_certificates(&servers.version);
     let certificates = if forwards { "" } else { " no-certificates" };
-    hash(&format!("{name} {namespace} {} {:?}{front}{certificates}", servers.replicas.count(), ingress.proxy))
+    hash(&format!(
+        "{name} {namespace} {} {:?}{front}{certificates}",
+        servers.replicas.count(),
+        ingress.proxy
+    ))
 }
 
 /// Returns how long a terminating proxy keeps serving normally.

@@ -11,7 +11,9 @@ use vaultyard_model::{Cluster, ServerName, Value};
 
 use super::names::Names;
 use super::{pod, server_pod};
-use crate::server_configuration::{Endpoints, Owner, Paths, ProxyListener, configuration, restarting};
+use crate::server_configuration::{
+    Endpoints, Owner, Paths, ProxyListener, configuration, restarting,
+};
 
 /// The file that `prepare` writes and the server reads.
 pub const FILE: &str = "/vaultyard/run/server.json";
@@ -48,11 +50,7 @@ pub fn paths() -> Paths {
 /// automatically just as the unsealer joins it fails at the second attempt and hangs.
 ///
 /// Only the listener for proxies trusts forwarded client information.
-pub fn server_configuration(
-    cluster: &Cluster,
-    server: &ServerName,
-    paths: &Paths,
-) -> String {
+pub fn server_configuration(cluster: &Cluster, server: &ServerName, paths: &Paths) -> String {
     let names = Names::for_cluster(cluster);
     let own = server.ordinal();
     let url = |ordinal, port| format!("https://{}:{port}", names.server_host(ordinal));
@@ -171,7 +169,8 @@ mod tests {
         let text = server_configuration(&cluster, &cluster.name.server(0), &paths());
         let all: serde_json::Value = serde_json::from_str(&text).unwrap();
         let listeners = all["listener"].as_array().unwrap().iter();
-        let trusting: Vec<_> = listeners.filter(|it| it.to_string().contains("x_forwarded")).collect();
+        let trusting: Vec<_> =
+            listeners.filter(|it| it.to_string().contains("x_forwarded")).collect();
         let [only] = trusting[..] else { panic!("{trusting:?}") };
         assert_eq!(only["tcp"]["tls_require_and_verify_client_cert"], true);
         assert_eq!(only["tcp"]["tls_client_ca_file"], "/vaultyard/run/forwarding-ca.crt");

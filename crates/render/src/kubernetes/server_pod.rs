@@ -151,7 +151,11 @@ fn server(cluster: &Cluster, release: &Release) -> Container {
         command: Some(command(cluster)),
         working_dir: Some(DATA_FOLDER.to_owned()),
         env: Some(environment(cluster)),
-        ports: Some(vec![pod::port("api", pod::API), pod::port("cluster", pod::CLUSTER), pod::port("forwarding", pod::FORWARDING.into())]),
+        ports: Some(vec![
+            pod::port("api", pod::API),
+            pod::port("cluster", pod::CLUSTER),
+            pod::port("forwarding", pod::FORWARDING.into()),
+        ]),
         resources: Some(resources(&cluster.servers.resources)),
         readiness_probe: Some(pod::probe("/ready", 1, 2)),
         lifecycle: Some(Lifecycle {

@@ -241,7 +241,9 @@ mod tests {
         for mount in ["data", "run", "certificates"] {
             fs::create_dir(folder.join(mount)).unwrap();
         }
-        for file in ["vault-0.crt", "vault-0.key", "vault-1.crt", "vault-1.key", "ca.crt", FORWARDING_CA] {
+        for file in
+            ["vault-0.crt", "vault-0.key", "vault-1.crt", "vault-1.key", "ca.crt", FORWARDING_CA]
+        {
             fs::write(paths.certificates().join(file), file).unwrap();
         }
         paths

@@ -6,8 +6,13 @@ use std::process::ExitCode;
 
 use vaultyard_api::Status;
 use vaultyard_daemon::document::named_or_default;
+use vaultyard_model::Cluster;
+use vaultyard_model::port::clock::Clock;
 use vaultyard_plan::production::{ObservedFacts, gaps};
+use vaultyard_plan::reconcilers::EXPIRY;
+use vaultyard_runtime::expiry;
 use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::system::SystemClock;
 
 use crate::arguments::{Common, Target};
 use crate::output;
@@ -25,6 +30,7 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
     let status = admin.status_with_snapshots().await.ok();
     let status = status.filter(|status| status.name == cluster.name.as_str());
     let zones = status.as_ref().map_or(cluster.servers.zones.len(), zones);
+    let expiring = expiring(cluster, target, status.as_ref());
     let snapshots = status.and_then(|status| status.snapshots);
     let known = ObservedFacts {
         one_machine: target == Target::Local,
@@ -32,20 +38,38 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
         restore_tested: snapshots.map(|all| all.iter().any(|snapshot| snapshot.proven.is_some())),
     };
     let gaps = gaps(cluster, known);
-    if gaps.is_empty() {
+    if gaps.is_empty() && expiring.is_none() {
         output::data(format!("no known issue blocks {} from production", cluster.name))?;
         return Ok(ExitCode::SUCCESS);
     }
     let row = |gap: &vaultyard_plan::production::Gap| {
         [gap.what, gap.why, gap.remedy].map(str::to_owned).into()
     };
-    let rows = gaps.iter().map(row).collect();
+    let mut rows: Vec<Vec<String>> = gaps.iter().map(row).collect();
+    let (what, why) = ("certificate expiring", "connections fail once it has expired");
+    rows.extend(expiring.as_ref().map(|_| [what, why, "see below"].map(str::to_owned).into()));
+    let issues = rows.len();
     output::data(output::table(&["MISSING", "REASON", "FIX"], rows).trim_end())?;
-    let (count, things) =
-        (gaps.len(), if gaps.len() == 1 { "issue blocks" } else { "issues block" });
-    let what = format!("{count} {things} {} from production", cluster.name);
+    if let Some(message) = expiring {
+        output::data(format!("\n{message}"))?;
+    }
+    let things = if issues == 1 { "issue blocks" } else { "issues block" };
+    let what = format!("{issues} {things} {} from production", cluster.name);
     Err(Failure::text(Kind::Failed, what)
         .hint("run `vaultyard explain FIELD` for the documentation of a field"))
+}
+
+/// Describes the certificates that are about to expire: those of the running cluster, or else those of the document.
+fn expiring(cluster: &Cluster, target: Target, status: Option<&Status>) -> Option<String> {
+    let kind = EXPIRY.condition.as_ref()?.kind;
+    let mut conditions = status.into_iter().flat_map(|status| &status.conditions);
+    if let Some(condition) = conditions.find(|it| it.kind == kind && it.status == "False") {
+        return Some(condition.message.clone());
+    }
+    // On Kubernetes, a path names an entry of a Secret and not a file of this machine.
+    let mut all = if target == Target::Local { expiry::supplied(cluster) } else { Vec::new() };
+    all.extend(expiry::bundle(cluster));
+    expiry::warning(&all, SystemClock.now()).map(|waiting| waiting.reason)
 }
 
 fn zones(status: &Status) -> usize {
