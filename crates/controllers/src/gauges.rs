@@ -1,39 +1,10 @@
-//! The metrics of unsealers, proxies and controllers.
+//! The metrics of controllers.
 
-use jiff::Timestamp;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Holder {
-    certificate: String,
-}
-
-/// The expiry times of the served certificates.
-#[derive(Clone, Default)]
-pub(crate) struct Expiries(Family<Holder, Gauge>);
-
-impl Expiries {
-    /// Registers the gauges.
-    pub(crate) fn register(registry: &mut Registry) -> Self {
-        let all = Self::default();
-        registry.register(
-            "certificate_expiry_timestamp_seconds",
-            "When the served certificate expires, in seconds since 1970",
-            all.0.clone(),
-        );
-        all
-    }
-
-    /// Sets the expiry time of the certificate that `holder` serves.
-    pub(crate) fn set(&self, holder: &str, until: Timestamp) {
-        let holder = Holder { certificate: holder.to_owned() };
-        self.0.get_or_create(&holder).set(until.as_second());
-    }
-}
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Led {
@@ -53,4 +24,15 @@ pub fn controller(registry: &mut Registry, lease: &str, leads: bool, corrected: 
 }
 
 #[cfg(test)]
-mod tests;
+mod tests {
+    use vaultyard_runtime::metrics::server::prometheus_text;
+
+    use super::*;
+
+    #[test]
+    fn the_manual_lists_every_metric() {
+        let mut registry = Registry::with_prefix("vaultyard");
+        controller(&mut registry, "vault-cluster-controller", true, &Counter::default());
+        vaultyard_testkit::generated::metrics("controller metrics", &prometheus_text(&registry));
+    }
+}

@@ -20,6 +20,7 @@ use vaultyard_model::access::Identity;
 use vaultyard_model::observed::Observed;
 use vaultyard_plan::reconcilers;
 use vaultyard_plan::shutdown::{HandOver, hand_over};
+use vaultyard_runtime::expiry::Expiries;
 use vaultyard_runtime::identities;
 use vaultyard_runtime::metrics::server::{ServerSample, volume_bytes};
 use vaultyard_runtime::metrics::snapshots::SnapshotTimes;
@@ -29,7 +30,6 @@ use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::blocking_error::BlockingError;
 use super::draining::Draining;
-use super::gauges::Expiries;
 use super::holding::{HELD, HOLD, QUESTION};
 use super::pod::ServerPod;
 use super::probes::{self, HttpResponse};
@@ -57,6 +57,8 @@ pub(crate) struct UnsealerApi {
     blocking_error: BlockingError,
     begun: OnceLock<Begun>,
     draining: Draining,
+    /// The expiry of the pod's certificates.
+    pub(crate) expiries: Expiries,
 }
 
 /// The state that is available once the unsealer has started.
@@ -86,7 +88,13 @@ impl UnsealerApi {
     /// Creates the handlers of an unsealer that has not started yet.
     pub(crate) fn new(pod: Arc<ServerPod>) -> Self {
         let blocking_error = BlockingError::default();
-        Self { pod, blocking_error, begun: OnceLock::new(), draining: Draining::default() }
+        Self {
+            pod,
+            blocking_error,
+            begun: OnceLock::new(),
+            expiries: Expiries::default(),
+            draining: Draining::default(),
+        }
     }
 
     /// Reports, and logs once, why the unsealer cannot start.
@@ -238,13 +246,7 @@ impl UnsealerApi {
     /// Builds a new registry from the current state for each scrape.
     fn gauges(&self) -> Registry {
         let mut registry = Registry::with_prefix("vaultyard");
-        let server = &self.pod.server;
-        let expiries = Expiries::register(&mut registry);
-        if let Some(begun) = self.begun.get()
-            && let Some(served) = begun.reconciler_reports.served.borrow().get(server)
-        {
-            expiries.set(server.as_str(), served.not_after);
-        }
+        registry.register_collector(Box::new(self.expiries.clone()));
         if let Some(begun) = self.begun.get() {
             registry.register_collector(Box::new(SnapshotTimes(begun.kept_snapshots.clone())));
         }

@@ -2,9 +2,11 @@
 
 use std::net::IpAddr;
 use std::num::NonZeroU16;
+use std::sync::Arc;
 use std::time::Duration;
 
 use http::HeaderName;
+use rustls::client::ResolvesClientCert;
 
 use vaultyard_model::cluster::Proxy as Limits;
 use vaultyard_model::{Address, ServerName};
@@ -24,8 +26,19 @@ pub struct Config {
     pub serving: Serving,
     /// The source address for server connections, if the servers identify the proxy by it. By default the OS chooses.
     pub source: Option<IpAddr>,
+    /// The servers' listener for proxies, if the servers identify the proxy by a certificate.
+    pub forwarding: Option<Forwarding>,
     /// Whether to refuse requests that an Ingress or Gateway received over plain HTTP.
     pub https_only: bool,
+}
+
+/// A listener of each server that requires a proxy's certificate, and therefore trusts forwarded client information.
+#[derive(Debug, Clone)]
+pub struct Forwarding {
+    /// Its port, on the host of the server's API.
+    pub port: u16,
+    /// The proxy's certificate, which is resolved at every handshake.
+    pub identity: Arc<dyn ResolvesClientCert>,
 }
 
 /// Properties of the server software that the proxy depends on.
@@ -37,12 +50,19 @@ pub struct Serving {
     pub refusals_are_retryable: bool,
     /// The header in which the servers accept client certificates from this proxy (RFC 9440 format), if any.
     pub certificates: Option<HeaderName>,
+    /// Whether a server applies a forwarded certificate to all later requests on the same connection.
+    pub retains_certificates: bool,
 }
 
 impl Default for Serving {
     /// Returns OpenBao's defaults, which trust no proxy.
     fn default() -> Self {
-        Self { request: Duration::from_secs(90), refusals_are_retryable: false, certificates: None }
+        Self {
+            request: Duration::from_secs(90),
+            refusals_are_retryable: false,
+            certificates: None,
+            retains_certificates: false,
+        }
     }
 }
 
@@ -114,6 +134,7 @@ mod tests {
             servers: Vec::new(),
             serving: Serving::default(),
             source: None,
+            forwarding: None,
             https_only: false,
         }
     }

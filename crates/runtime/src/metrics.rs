@@ -1,5 +1,7 @@
 //! The metrics that both targets export, and their HTTP responses.
 
+#[cfg(test)]
+mod manual;
 pub mod server;
 pub mod snapshots;
 

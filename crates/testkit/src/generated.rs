@@ -1,5 +1,6 @@
 //! Generated sections of hand-written pages.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Compares the section `name` of a page under `docs/` with `text`, or rewrites it if `UPDATE_GOLDEN` is set.
@@ -22,4 +23,23 @@ pub fn section(page: &str, name: &str, text: &str) {
         let whole = [before, &start, text, end, after].concat();
         std::fs::write(&path, whole).expect("the page is writable");
     }
+}
+
+/// Like [`section`], for a table in `docs/monitoring.md` of the metrics in this Prometheus text.
+///
+/// # Panics
+/// If the section is missing or differs.
+#[track_caller]
+pub fn metrics(name: &str, text: &str) {
+    let row = |family: &str| {
+        let mut lines = family.lines();
+        let (name, help) = lines.next()?.split_once(' ')?;
+        let kind = lines.next()?.rsplit(' ').next()?;
+        let pairs = lines.filter_map(|line| line.split_once('{')).flat_map(|(_, pairs)| pairs.split(','));
+        let labels = pairs.filter_map(|pair| pair.split_once('=')).filter(|(label, _)| *label != "le");
+        let labels = Vec::from_iter(BTreeSet::from_iter(labels.map(|(label, _)| format!("`{label}`"))));
+        Some(format!("| `{name}` | {kind} | {} | {}. |\n", labels.join(", "), help.trim_end_matches('.')))
+    };
+    let rows = String::from_iter(BTreeSet::from_iter(text.split("# HELP ").filter_map(row)));
+    section("monitoring.md", name, &format!("| metric | type | labels | description |\n|---|---|---|---|\n{rows}"));
 }

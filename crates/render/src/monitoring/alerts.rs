@@ -2,6 +2,7 @@
 
 mod availability;
 mod capacity;
+mod certificates;
 mod conditions;
 mod controllers;
 mod security;
@@ -32,8 +33,8 @@ pub(super) struct Alert {
 
 /// Returns the alerts on the metrics of the servers and proxies, and those on the metrics of the controllers.
 pub(super) fn all(subject: &Subject<'_>) -> [Vec<Alert>; 2] {
-    let application = [availability::alerts, security::alerts, capacity::alerts];
-    let operations = [controllers::alerts, conditions::alerts];
+    let application = [availability::alerts, certificates::alerts, security::alerts, capacity::alerts];
+    let operations = [controllers::alerts, certificates::public, conditions::alerts];
     [&application[..], &operations[..]]
         .map(|parts| parts.iter().flat_map(|alerts| alerts(subject)).collect())
 }

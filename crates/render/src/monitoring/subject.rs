@@ -16,11 +16,13 @@ pub struct Subject<'a> {
     pub(super) names: Option<Names>,
     /// The label with a server's name.
     pub(super) server_label: &'static str,
-    /// The label matchers for the series of the servers, of the proxies, of both, and of the conditions.
+    /// The label matchers for the series of the servers, of the proxies, of both, of the conditions, and of the
+    /// public certificate.
     servers: String,
     proxies: String,
     application: String,
     status: String,
+    public: String,
 }
 
 impl<'a> Subject<'a> {
@@ -37,6 +39,7 @@ impl<'a> Subject<'a> {
             proxies: pods(&proxies),
             application: pods(&format!("{servers}|{proxies}")),
             status: controller_matchers(&names, &names.cluster_controller()),
+            public: controller_matchers(&names, &names.certificates_controller()),
             names: Some(names),
         }
     }
@@ -54,7 +57,8 @@ impl<'a> Subject<'a> {
             servers: all.clone(),
             proxies: all.clone(),
             application: all.clone(),
-            status: all,
+            status: all.clone(),
+            public: format!(r#"certificate="public",{all}"#),
         }
     }
 
@@ -82,6 +86,18 @@ impl<'a> Subject<'a> {
     /// Selects a metric of the process that reports the status.
     pub(super) fn status(&self, metric: &str) -> String {
         select(metric, &self.status)
+    }
+
+    /// Selects a metric of the public certificate. On Kubernetes, this includes the other certificates that only the
+    /// certificates controller can read.
+    pub(super) fn public_certificate(&self, metric: &str) -> String {
+        select(metric, &self.public)
+    }
+
+    /// Selects the expiry times of all certificates.
+    pub(super) fn expiries(&self) -> String {
+        let metric = "vaultyard_certificate_expiry_timestamp_seconds";
+        format!("{} or {}", self.application(metric), self.public_certificate(metric))
     }
 
     /// Selects the conditions that have these label matchers.

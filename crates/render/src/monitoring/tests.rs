@@ -33,7 +33,7 @@ const EXEMPT: [(&str, &str, &str); 8] = [
     (
         "CertificatesValid",
         "",
-        "The three certificate alerts fire at the same time, and name the certificate.",
+        "The certificate alerts fire at the same time, and name the certificate.",
     ),
     (
         "DriftCorrected",

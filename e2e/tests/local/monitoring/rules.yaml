@@ -229,3 +229,10 @@ VaultyardStalled:
 VaultyardObjectsRefused:
   fires: [OptionalObjectsApplied False Refused]
   quiet: [OptionalObjectsApplied True Applied]
+VaultyardPublicCertificateExpiring:
+  fires:
+  - certificates vaultyard_certificate_expiry_timestamp_seconds{certificate="public"} 9000
+  - certificates vaultyard_certificate_warning_timestamp_seconds{certificate="public"} 60
+  quiet:
+  - certificates vaultyard_certificate_expiry_timestamp_seconds{certificate="public"} 9000
+  - certificates vaultyard_certificate_warning_timestamp_seconds{certificate="public"} 6000

@@ -1,7 +1,6 @@
-//! Alerts on certificates, the audit log and root tokens.
+//! Alerts on the audit log and root tokens.
 
 use super::{Alert, CRITICAL, Subject, WARNING, server_name};
-use crate::monitoring::subject::server_pattern;
 
 pub(super) fn alerts(subject: &Subject<'_>) -> Vec<Alert> {
     let failures = |kind| {
@@ -16,51 +15,7 @@ pub(super) fn alerts(subject: &Subject<'_>) -> Vec<Alert> {
         summary: format!("{} cannot write its audit log", server_name(subject)),
         description: "A server rejects every request that it cannot audit. Check the free space on its volume.",
     };
-    certificates(subject).into_iter().chain([audit]).chain(root_tokens(subject)).collect()
-}
-
-fn certificates(subject: &Subject<'_>) -> [Alert; 3] {
-    let expiring = |name, severity, matcher: String, description| {
-        let [expiry, warning] = ["expiry", "warning"].map(|kind| {
-            subject.application(&format!(
-                "vaultyard_certificate_{kind}_timestamp_seconds{{{matcher}}}"
-            ))
-        });
-        Alert {
-            name,
-            // Several pods can report the same certificate.
-            expression: format!("min by (certificate) ({expiry} - time() and {warning} < time())"),
-            lasting: "1m",
-            severity,
-            summary: format!(
-                "The certificate {{{{ $labels.certificate }}}} of {} expires in {{{{ $value | humanizeDuration }}}}",
-                subject.title
-            ),
-            description,
-        }
-    };
-    let servers = server_pattern(subject.cluster);
-    let overdue = "Its renewal is overdue, and connections fail once it expires. Run `vaultyard status` for the cause.";
-    [
-        expiring(
-            "VaultyardServerCertificateEnds",
-            CRITICAL,
-            format!(r#"certificate=~"{servers}""#),
-            overdue,
-        ),
-        expiring(
-            "VaultyardProxyCertificateEnds",
-            CRITICAL,
-            r#"certificate="proxy""#.to_owned(),
-            overdue,
-        ),
-        expiring(
-            "VaultyardCertificateExpiring",
-            WARNING,
-            format!(r#"certificate!~"{servers}|proxy""#),
-            "A CA, the public certificate or a login certificate must be replaced. Run `vaultyard status` for the remedy.",
-        ),
-    ]
+    [audit].into_iter().chain(root_tokens(subject)).collect()
 }
 
 fn root_tokens(subject: &Subject<'_>) -> [Alert; 3] {

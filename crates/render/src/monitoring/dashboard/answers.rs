@@ -17,7 +17,7 @@ pub(super) fn panels(subject: &Subject<'_>) -> [Panel; 5] {
     };
     let verified = subject.server("vaultyard_snapshot_proven_timestamp_seconds");
     let keys = |status| subject.condition(&format!(r#"type="KeysKept",status="{status}""#));
-    let expiry = subject.application("vaultyard_certificate_expiry_timestamp_seconds");
+    let expiry = subject.expiries();
     let yes_or_no = json!({
         "noValue": "unknown",
         "mappings": [{"type": "value", "options": {"0": {"text": "no"}, "1": {"text": "yes"}}}],

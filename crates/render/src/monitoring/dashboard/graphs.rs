@@ -114,7 +114,7 @@ fn storage(subject: &Subject<'_>) -> Vec<Panel> {
             ),
         ]);
     }
-    let expiry = subject.application("vaultyard_certificate_expiry_timestamp_seconds");
+    let expiry = subject.expiries();
     let left = format!("min by (certificate) ({expiry}) - time()");
     all.push(graph("Remaining certificate lifetime", "s", [(left, "{{certificate}}")]));
     all

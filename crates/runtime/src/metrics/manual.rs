@@ -1,17 +1,16 @@
 //! Generates the list of metrics in `docs/monitoring.md` from the registries that export them.
 
-use std::collections::BTreeSet;
-
-use tokio::sync::watch;
+use jiff::Timestamp;
 use vaultyard_api::Listed;
-use vaultyard_model::status::{Condition, Phase, Status};
+use vaultyard_certificates::inspect::Certificate;
+use vaultyard_model::status::Phase;
 use vaultyard_model::storage::StorageUsage;
-use vaultyard_runtime::metrics::Conditions;
-use vaultyard_runtime::metrics::server::{ServerSample, prometheus_text};
-use vaultyard_runtime::metrics::snapshots::SnapshotTimes;
 use vaultyard_testkit::{generated, sample};
 
+use super::server::{ServerSample, prometheus_text};
+use super::snapshots::SnapshotTimes;
 use super::*;
+use crate::expiry::{Expiries, Expiry, Replacement};
 
 /// Returns a registry in which every metric has a value.
 fn everything() -> Registry {
@@ -31,7 +30,21 @@ fn everything() -> Registry {
     }
     .register(&mut registry, Some(false));
     vaultyard_proxy::Metrics::register(&mut registry);
-    controller(&mut registry, "vault-cluster-controller", true, &Counter::default());
+    let certificate = Certificate {
+        subject: String::new(),
+        common_name: None,
+        issuer: String::new(),
+        sans: Vec::new(),
+        serial: String::new(),
+        not_before: Timestamp::UNIX_EPOCH,
+        not_after: observed.at,
+        is_ca: true,
+        usages: Vec::new(),
+        fingerprint: String::new(),
+    };
+    let expiries = Expiries::default();
+    expiries.set(vec![Expiry::new("ca", Replacement::Rotation, &certificate)]);
+    registry.register_collector(Box::new(expiries));
     let status = Status {
         name,
         target: "local",
@@ -65,20 +78,5 @@ fn everything() -> Registry {
 
 #[test]
 fn the_manual_lists_every_metric() {
-    let text = prometheus_text(&everything());
-    let row = |family: &str| {
-        let mut lines = family.lines();
-        let (name, help) = lines.next().unwrap().split_once(' ').unwrap();
-        let kind = lines.next().unwrap().rsplit(' ').next().unwrap();
-        let pairs =
-            lines.filter_map(|line| line.split_once('{')).flat_map(|(_, pairs)| pairs.split(','));
-        let labels =
-            pairs.filter_map(|pair| pair.split_once('=')).filter(|(label, _)| *label != "le");
-        let labels =
-            Vec::from_iter(BTreeSet::from_iter(labels.map(|(label, _)| format!("`{label}`"))));
-        format!("| `{name}` | {kind} | {} | {}. |\n", labels.join(", "), help.trim_end_matches('.'))
-    };
-    let rows = String::from_iter(BTreeSet::from_iter(text.split("# HELP ").skip(1).map(row)));
-    let table = format!("| metric | type | labels | description |\n|---|---|---|---|\n{rows}");
-    generated::section("monitoring.md", "metrics", &table);
+    generated::metrics("metrics", &prometheus_text(&everything()));
 }
