@@ -32,6 +32,9 @@ spec:
       s3: {bucket: example-vault-snapshots, region: eu-central-1}
     restoreTest:
       interval: 24h
+  audit:
+    # Requires a log agent on the nodes, such as Fluent Bit; see docs/audit.md.
+    stdout: {}
   monitoring:
     # Requires prometheus-operator. Only pods in this namespace can read the metrics.
     podMonitor: {namespace: monitoring}

@@ -37,6 +37,9 @@ spec:
       googleStorage: {bucket: my-project-vault-snapshots}
     restoreTest:
       interval: 24h
+  audit:
+    # Cloud Logging collects the output of containers; see docs/audit.md.
+    stdout: {}
   dns:
     zone: example.com
     host: vault.example.com

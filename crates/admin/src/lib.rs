@@ -3,6 +3,7 @@
 //! [`open`] returns a [`ClusterAdmin`] for either target: [`local`] or [`kubernetes`]. Nothing here reads arguments or
 //! prompts. An operation that needs confirmation has one method that describes it and one that performs it.
 
+pub mod audit;
 pub mod changes;
 mod endpoint;
 mod holds;

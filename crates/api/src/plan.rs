@@ -21,6 +21,9 @@ pub struct LocalPlan {
     pub version: Option<VersionMove>,
     /// Whether the server configuration changes.
     pub configuration: bool,
+    /// The changes to `spec.audit`, one per line. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub audit: Vec<String>,
     /// Whether servers are replaced.
     pub replaces: bool,
     /// The replacement order; null if no server is replaced or none is running.

@@ -160,9 +160,16 @@ Examples:
         server: Option<String>,
     },
     /// Print the servers' logs
+    #[command(after_help = "\
+Examples:
+  vaultyard logs vault-1 --follow
+  vaultyard logs --audit --tail 1000 | jq 'select(.error)'")]
     Logs {
         /// The server whose logs to print, for example vault-1 [default: all]
         server: Option<String>,
+        /// Print the audit log: the entries of all servers in order of time, one JSON object per line
+        #[arg(long)]
+        audit: bool,
         /// Stream new log lines until Ctrl-C
         #[arg(long, short)]
         follow: bool,
@@ -331,6 +338,15 @@ pub(crate) enum Controller {
     Adopt,
     /// Print the most recent client reads from the server in this pod, and exit
     Reads,
+    /// Print a page of the audit log of the server in this pod, and exit
+    Audit {
+        /// The position at which the page starts
+        #[arg(long)]
+        from: Option<vaultyard_audit::LogPosition>,
+        /// The number of most recent entries to start with, if there is no position
+        #[arg(long)]
+        tail: usize,
+    },
     /// Print the metrics of the server in this pod, and exit
     Metrics,
     /// Store another cluster's snapshot from standard input, and exit

@@ -81,10 +81,13 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Maintenance(asked), _) => wait(delivery::maintenance(common, &asked)),
         (Command::Status(status), _) => wait(status::run(common, &status)),
         (Command::Why { server }, _) => wait(why::run(common, server.as_deref())),
-        (Command::Logs { server, follow, tail }, Local) => {
+        (Command::Logs { server, follow, tail, audit: true }, _) => {
+            wait(logs::audit::run(common, server.as_deref(), follow, tail))
+        }
+        (Command::Logs { server, follow, tail, .. }, Local) => {
             wait(logs::local::run(common, server.as_deref(), follow, tail))
         }
-        (Command::Logs { server, follow, tail }, Kubernetes) => {
+        (Command::Logs { server, follow, tail, .. }, Kubernetes) => {
             wait(logs::kubernetes::run(common, server.as_deref(), follow, tail))
         }
         (Command::Seal(seal), _) => wait(holds::seal(common, &seal)),

@@ -3,6 +3,7 @@
 //! Each module is named after its command: [`prepare`], [`unsealer`] and [`prover`] run in every server pod, [`proxy`]
 //! in the proxy pods, and [`certificates`], [`cluster`] and [`images`] in the operations namespace.
 
+pub mod audit;
 pub mod autopilot;
 pub mod blocking_error;
 pub mod certificates;

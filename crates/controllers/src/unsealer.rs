@@ -51,6 +51,7 @@ use vaultyard_target_kubernetes::cluster::ClusterObject;
 use vaultyard_target_kubernetes::pod::{Looker, Paths, PodHost, gate, watch_server};
 use vaultyard_vault::Client;
 
+use super::audit::PodAudit;
 use super::configuring::PodConfiguration;
 use super::delivery::DeliveryReconciler;
 use super::leader_access::LeaderAccess;
@@ -93,6 +94,7 @@ pub async fn run() -> Result<(), Failure> {
     let (declared_in, declared) = watch::channel(Value::Null);
     let mut loops = JoinSet::new();
     loops.spawn(read_on_change(object, declared_in));
+    let audit = PodAudit::start(&pod, &api, &mut loops);
     if gate::is_closed(&Paths::default()) {
         return tokio::select! {
             failure = sealing::stay_sealed(&pod, declared) => failure,
@@ -112,7 +114,7 @@ pub async fn run() -> Result<(), Failure> {
             _ = stops.next() => Ok(()),
         };
     }
-    let unsealer_api = Arc::new(UnsealerApi::new(pod.clone()));
+    let unsealer_api = Arc::new(UnsealerApi::new(pod.clone(), audit.clone()));
     let (listener, inner_listener) = (probes::open().await?, peer_api::open().await?);
     let answers = unsealer_api.clone();
     loops.spawn(probes::answer(listener, move |path| {
@@ -150,6 +152,7 @@ pub async fn run() -> Result<(), Failure> {
     stop.send_replace(true);
     let ended = async { while running.tasks.join_next().await.is_some() {} };
     timeout(LAST_ROUND, ended).await.ok();
+    audit.deliveries.flush().await;
     if stopped {
         return Ok(());
     }
@@ -421,7 +424,9 @@ impl PodPorts {
             served: served_in,
         };
         running.start(&reconcilers::CERTIFICATES, server, delivery, never());
-        loops.spawn(host.clone().rotate_audit());
+        let audit = &unsealer_api.audit;
+        running.start(&reconcilers::AUDIT, server, audit.deliveries.reporter(&pod.server), never());
+        loops.spawn(host.clone().rotate_audit(audit.cluster.clone()));
         let own_host: Arc<dyn Host> = Arc::new(host);
         let watched = |(name, client): (ServerName, Arc<Client>)| {
             let api: Arc<dyn Server> = client;

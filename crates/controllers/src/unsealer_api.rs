@@ -26,6 +26,7 @@ use vaultyard_runtime::{identities, metrics};
 use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::{Api, Reference};
 
+use super::audit::PodAudit;
 use super::blocking_error::BlockingError;
 use super::draining::Draining;
 use super::gauges::{self, Expiries};
@@ -56,6 +57,8 @@ pub(crate) struct UnsealerApi {
     blocking_error: BlockingError,
     begun: OnceLock<Begun>,
     draining: Draining,
+    /// The forwarder of the audit log.
+    pub(crate) audit: PodAudit,
 }
 
 /// The state that is available once the unsealer has started.
@@ -83,9 +86,9 @@ pub(crate) struct Begun {
 
 impl UnsealerApi {
     /// Creates the handlers of an unsealer that has not started yet.
-    pub(crate) fn new(pod: Arc<ServerPod>) -> Self {
+    pub(crate) fn new(pod: Arc<ServerPod>, audit: PodAudit) -> Self {
         let blocking_error = BlockingError::default();
-        Self { pod, blocking_error, begun: OnceLock::new(), draining: Draining::default() }
+        Self { pod, blocking_error, begun: OnceLock::new(), draining: Draining::default(), audit }
     }
 
     /// Reports, and logs once, why the unsealer cannot start.
@@ -224,6 +227,7 @@ impl UnsealerApi {
     /// Builds a new registry from the current state for each scrape.
     fn gauges(&self) -> Registry {
         let mut registry = Registry::with_prefix("vaultyard");
+        registry.register_collector(Box::new(self.audit.deliveries.clone()));
         let server = &self.pod.server;
         let seen = self.begun.get().and_then(|begun| begun.observed.borrow().clone());
         let own = seen.as_ref().and_then(|seen| seen.servers.get(server));

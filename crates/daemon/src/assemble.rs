@@ -164,6 +164,9 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     lasting.spawn(holds::follow(target_ports.paths().clone(), channels.holds.clone()));
     lasting.spawn(answer_names(listeners.dns));
     let mut registry = listeners.registry;
+    registry
+        .sub_registry_with_prefix("vaultyard")
+        .register_collector(Box::new(channels.audit.clone()));
     let conditions = Conditions(channels.status.subscribe());
     registry.sub_registry_with_prefix("vaultyard").register_collector(Box::new(conditions));
     lasting.spawn(metrics::serve(listeners.metrics, registry));
@@ -341,6 +344,7 @@ impl Assembly {
             self.public.clone(),
             &mut running,
         );
+        let mut loops = server_reconcilers::start_audit(target_ports, channels, &mut running);
         let Running { tasks, stop, report_receivers, .. } = running;
         let reconciler_reports = Reports {
             reconcilers: report_receivers
@@ -380,7 +384,6 @@ impl Assembly {
             self.names.clone(),
             channels.records.clone(),
         );
-        let mut loops = JoinSet::new();
         loops.spawn(watcher.run());
         loops.spawn(prober::probe(target_ports.session.clone(), observed, probed));
         loops.spawn(names);

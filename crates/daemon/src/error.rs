@@ -63,7 +63,7 @@ pub enum DaemonError {
     EndsWithLineBreak(PathBuf),
     /// A running cluster can apply only changes to its servers.
     #[error(
-        "a running cluster can change only its servers' number, version, plugins and configuration"
+        "a running cluster can change only its servers' number, version, plugins and configuration, and its audit devices"
     )]
     BeyondServers,
     /// Changes that no cluster can apply, one per line.

@@ -16,9 +16,6 @@ pub struct Limit {
     pub keep: u32,
 }
 
-/// The rotation limits for a server's audit log.
-pub const AUDIT: Limit = Limit { bytes: 64 << 20, keep: 3 };
-
 /// Rotates the file if it is too large: `audit.log` becomes `audit.log.1`, which becomes `audit.log.2` and so on, and
 /// the oldest is dropped. Returns whether the writer must reopen the file, which is also the case if it has not done so
 /// since the last rotation.
@@ -30,6 +27,12 @@ pub fn set_aside(path: &Path, limit: Limit) -> io::Result<bool> {
         Some(length) if length > limit.bytes => {}
         Some(_) => return Ok(false),
         None => return beside(path, 1).try_exists(),
+    }
+    // These remain from a higher limit.
+    for number in limit.keep + 1.. {
+        if absent(std::fs::remove_file(beside(path, number)))?.is_none() {
+            break;
+        }
     }
     for number in (1..limit.keep).rev() {
         absent(std::fs::rename(beside(path, number), beside(path, number + 1)))?;
@@ -57,7 +60,8 @@ fn length(path: &Path) -> io::Result<Option<u64>> {
     Ok(absent(std::fs::metadata(path))?.map(|file| file.len()))
 }
 
-fn beside(path: &Path, number: u32) -> PathBuf {
+/// Returns the path of the rotated file with this number.
+pub fn beside(path: &Path, number: u32) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(format!(".{number}"));
     PathBuf::from(name)
@@ -83,6 +87,9 @@ mod tests {
         assert_eq!(kept(1).unwrap(), "dddd");
         assert_eq!(kept(3).unwrap(), "bbbb");
         assert!(kept(4).is_err());
+        fs::write(&path, "eeee").unwrap();
+        assert!(set_aside(&path, Limit { keep: 1, ..LIMIT }).unwrap());
+        assert!(kept(1).unwrap() == "eeee" && kept(2).is_err() && kept(3).is_err());
     }
 
     #[test]

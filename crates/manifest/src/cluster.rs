@@ -1,5 +1,6 @@
 //! Converts a validated `VaultCluster` document to the model's `Cluster`.
 
+mod audit;
 mod certificates;
 mod dns;
 mod egress;
@@ -15,6 +16,7 @@ use serde_json::Value as Json;
 use vaultyard_model::cluster::{self, Cluster, Prefix, Replicas};
 use vaultyard_model::{ClusterName, Namespace, Value, Zone};
 
+pub(crate) use audit::audit_file;
 pub(crate) use ingress::{front_tls, way};
 pub(crate) use keys::{bucket, encryption};
 pub(crate) use seal::seal;
@@ -66,6 +68,12 @@ fn cluster(document: &VaultCluster) -> Result<Cluster, Misread> {
         former_seal: spec.former_seal.as_ref().map(seal).transpose()?.flatten(),
         keys: keys::keys(&spec.keys, &name)?,
         snapshots: snapshots(&spec.snapshots, &name)?,
+        audit: spec
+            .audit
+            .as_ref()
+            .map(|it| audit::audit(it, &name))
+            .transpose()?
+            .unwrap_or_default(),
         certificates: certificates::certificates(&spec.certificates)?,
         dns,
         ingress: ingress::ingress(&spec.ingress)?,

@@ -14,6 +14,7 @@
 //! | `x-vaultyard-one-of` | exactly one of the fields must be set |
 //! | `x-vaultyard-rules` | cross-field rules for the API server: pairs of a CEL expression and a message |
 
+pub(crate) mod audit;
 mod certificates;
 mod dns;
 mod egress;
@@ -119,6 +120,11 @@ pub(crate) struct Spec {
     pub(crate) keys: Keys,
     /// Scheduled snapshots, and where snapshots are stored.
     pub(crate) snapshots: Snapshots,
+    /// The audit log. Every server writes it to a file on its volume, and Vaultyard forwards the entries to the other
+    /// devices, so a slow or absent collector delays no request. Changes restart nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "only the file"))]
+    pub(crate) audit: Option<audit::Audit>,
     /// The certificate issuers.
     pub(crate) certificates: Certificates,
     /// DNS names of the cluster.

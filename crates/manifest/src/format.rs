@@ -9,8 +9,8 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use vaultyard_model::cluster::{
     AgeRecipient, AwsKey, AwsRegion, AzurePart, Bucket, CaBundle, Checksum, Cpu, EnginePath,
-    GoogleKey, GoogleName, GooglePart, Guarded, ImageReference, KmipServer, Label, NameServer,
-    Network, ObjectName, Page, PluginName, Prefix, Repository, Web,
+    GoogleKey, GoogleName, GooglePart, Guarded, HttpUrl, ImageReference, KmipServer, Label,
+    NameServer, Network, ObjectName, Page, PluginName, Prefix, Repository, SocketUrl, Web,
 };
 use vaultyard_model::{ClusterName, DnsName, Namespace, Version, Zone, duration};
 
@@ -54,6 +54,8 @@ pub(crate) enum Format {
     AgeRecipient,
     Web,
     Page,
+    HttpUrl,
+    SocketUrl,
     NameServer,
     Repository,
     Checksum,
@@ -71,7 +73,7 @@ pub(crate) enum Format {
 }
 
 impl Format {
-    const ALL: [Self; 40] = [
+    const ALL: [Self; 42] = [
         Self::ClusterName,
         Self::Namespace,
         Self::Zone,
@@ -98,6 +100,8 @@ impl Format {
         Self::AgeRecipient,
         Self::Web,
         Self::Page,
+        Self::HttpUrl,
+        Self::SocketUrl,
         Self::NameServer,
         Self::Repository,
         Self::Checksum,
@@ -143,6 +147,8 @@ impl Format {
             Self::AgeRecipient => "age-recipient",
             Self::Web => "web-address",
             Self::Page => "https-url",
+            Self::HttpUrl => "http-url",
+            Self::SocketUrl => "socket-url",
             Self::NameServer => "name-server",
             Self::Repository => "repository",
             Self::Checksum => "checksum",
@@ -205,6 +211,8 @@ impl Format {
             Self::AzurePart => Some("^[A-Za-z0-9-]+$"),
             Self::AgeRecipient => Some("^age1[a-z0-9]+$"),
             Self::Web => Some("^https?://[^/]+/?$"),
+            Self::HttpUrl => Some("^https?://[^/@]+(/.*)?$"),
+            Self::SocketUrl => Some("^((tcp|tls|udp)://[^/]+:[0-9]+|unix:///.*)$"),
             Self::Page => Some("^https://[^/]+"),
             Self::NameServer => Some(r"^[a-z0-9.\[\]:-]+$"),
             Self::Repository => Some(r"^[A-Za-z0-9.\[\]:-]+/[a-z0-9._/-]+$"),
@@ -277,6 +285,10 @@ impl Format {
             Self::Web => {
                 "scheme, host and port, such as https://vault.example:8200; http is for this machine only"
             }
+            Self::HttpUrl => {
+                "a URL that begins with https:// or http://, without a user or password"
+            }
+            Self::SocketUrl => "tcp://HOST:PORT, tls://HOST:PORT, udp://HOST:PORT or unix:///PATH",
             Self::Page => "a URL that begins with https://",
             Self::NameServer => "host and port of a DNS server, such as ns1.example.com:53",
             Self::Repository => "a registry and a path in it, such as registry.example.com/vault",
@@ -322,6 +334,8 @@ impl Format {
             Self::Label => "vault",
             Self::AgeRecipient => "age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg",
             Self::Web => "https://vault.example:8200",
+            Self::HttpUrl => "https://logs.example.com/vault",
+            Self::SocketUrl => "tls://logs.example.com:6514",
             Self::Page => "https://acme.example.com/directory",
             Self::NameServer => "ns1.example.com:53",
             Self::Repository => "registry.example.com/vault",
@@ -367,6 +381,8 @@ impl Format {
             Self::Label => Label::read(text).map(drop),
             Self::AgeRecipient => AgeRecipient::read(text).map(drop),
             Self::Web => Web::read(text).map(drop),
+            Self::HttpUrl => HttpUrl::read(text).map(drop),
+            Self::SocketUrl => SocketUrl::read(text).map(drop),
             Self::Page => Page::read(text).map(drop),
             Self::NameServer => NameServer::read(text).map(drop),
             Self::Repository => Repository::read(text).map(drop),
@@ -503,6 +519,8 @@ readable!(
     AgeRecipient,
     Web,
     Page,
+    HttpUrl,
+    SocketUrl,
     NameServer,
     Cpu,
     Repository,

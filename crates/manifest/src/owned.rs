@@ -19,7 +19,7 @@ const fn owned(name: &'static str, instead: &'static str) -> OwnedSetting {
 /// Names are compared case-insensitively, as the server does.
 pub const OWNED_SETTINGS: &[OwnedSetting] = &[
     owned("api_addr", "remove it: addresses are derived from where each server runs"),
-    owned("audit", "remove it: Vaultyard configures the same audit file on every server"),
+    owned("audit", "use spec.audit"),
     owned("backend", "it is the old name of storage; use spec.servers.storage"),
     owned("cluster_addr", "remove it: addresses are derived from where each server runs"),
     owned("cluster_name", "use metadata.name"),

@@ -1,5 +1,6 @@
 //! Cross-field validation: rules that reject combinations of individually valid fields.
 
+mod audit;
 mod certificates;
 mod delivery;
 mod environment;
@@ -51,6 +52,20 @@ pub enum Rule {
         snapshots: String,
         /// The prefix of the keys.
         keys: String,
+    },
+    /// An audit device cannot work as declared.
+    #[error("{why}")]
+    InvalidAuditDevice {
+        /// The violated requirement.
+        why: &'static str,
+    },
+    /// The audit files would leave too little space for the data.
+    #[error("the audit files ({files}) must not exceed half of the volume ({volume})")]
+    AuditFillsVolume {
+        /// The size of all audit files.
+        files: String,
+        /// The size of the volume.
+        volume: String,
     },
     /// No recipient is declared, so the shares could not be decrypted.
     #[error("age requires at least one recipient")]
@@ -283,6 +298,7 @@ pub(crate) fn check(document: &VaultCluster, root: &Node, target: Target, report
     let mut rules = Rules { root, report };
     rules.keys(&document.spec.keys);
     rules.snapshots(document);
+    rules.audit(&document.spec, target);
     rules.plugins(&document.spec.servers);
     rules.seal(&document.spec);
     if target == Target::Kubernetes {

@@ -1,5 +1,6 @@
 //! The declared cluster, validated and with all defaults applied.
 
+mod audit;
 mod certificates;
 mod dns;
 mod egress;
@@ -20,6 +21,10 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+pub use audit::{
+    Audit, AuditDevice, AuditFile, AuditHttp, AuditKind, AuditSocket, BatchFormat, HttpUrl,
+    SocketUrl,
+};
 pub use certificates::{
     Acme, CaBundle, Certificates, Challenge, Existing, ExternalAccount, GivenCa, Issuer, PrivateCa,
 };
@@ -73,6 +78,8 @@ pub struct Cluster {
     pub keys: Keys,
     /// The snapshot schedule and store (`spec.snapshots`).
     pub snapshots: Snapshots,
+    /// The audit file and devices (`spec.audit`).
+    pub audit: Audit,
     /// The certificate issuers (`spec.certificates`).
     pub certificates: Certificates,
     /// The DNS zone, host name and provider (`spec.dns`).

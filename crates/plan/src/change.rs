@@ -120,8 +120,8 @@ pub fn upgrade_path(old: &Cluster, new: &Cluster, from: &Version) -> Option<Viol
     Violation::between("spec.servers.version", from.to_string(), to.to_string(), why)
 }
 
-/// Returns whether anything changed other than the servers' count, version, binary, plugins and configuration, and
-/// the settings.
+/// Returns whether anything changed other than the servers' count, version, binary, plugins and configuration,
+/// the settings and the audit devices.
 pub fn beyond_servers(old: &Cluster, new: &Cluster) -> bool {
     let mut as_new = old.clone();
     let (before, after) = (&mut as_new.servers, &new.servers);
@@ -133,6 +133,7 @@ pub fn beyond_servers(old: &Cluster, new: &Cluster) -> bool {
     before.performance_multiplier = after.performance_multiplier;
     before.replicas = after.replicas;
     as_new.settings.clone_from(&new.settings);
+    as_new.audit.clone_from(&new.audit);
     as_new != *new
 }
 

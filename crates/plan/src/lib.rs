@@ -23,6 +23,7 @@
 //! | [`versions`] | which version changes are supported, and which are irreversible |
 //! | [`shutdown`] | the order in which servers are stopped |
 
+pub mod audit;
 pub mod capacity;
 pub mod change;
 pub mod compaction;

@@ -86,6 +86,12 @@ pub fn gaps(cluster: &Cluster, known: ObservedFacts) -> Vec<Gap> {
             "spec.snapshots.store",
         ),
         gap(
+            cluster.audit.devices.is_empty(),
+            "audit log stays on the volume",
+            "rotation deletes old entries, and all are lost with the disk",
+            "spec.audit",
+        ),
+        gap(
             known.restore_tested == Some(false),
             "no verified snapshot",
             "no snapshot has passed a restore test yet",
@@ -117,7 +123,7 @@ mod tests {
     use std::time::Duration;
 
     use vaultyard_model::Version;
-    use vaultyard_model::cluster::{Bucket, GoogleKey, Prefix};
+    use vaultyard_model::cluster::{AuditDevice, Bucket, GoogleKey, Prefix};
     use vaultyard_testkit::sample;
 
     use super::*;
@@ -130,6 +136,7 @@ mod tests {
         cluster.snapshots.interval = Some(Duration::from_secs(3600));
         let (bucket, prefix) = (Bucket::new("snapshots").unwrap(), Prefix::new("vault").unwrap());
         cluster.snapshots.store = Store::GoogleStorage { bucket, prefix };
+        cluster.audit.devices.push(AuditDevice::Stdout);
         (cluster, ObservedFacts { one_machine: false, zones: Some(3), restore_tested: Some(true) })
     }
 
@@ -167,6 +174,7 @@ mod tests {
             cluster.snapshots.store = Store::Directory { path: None };
         };
         check(beside, &["snapshots stored with data"]);
+        check(|cluster, _| cluster.audit.devices.clear(), &["audit log stays on the volume"]);
         check(|_, known| known.restore_tested = Some(false), &["no verified snapshot"]);
     }
 }

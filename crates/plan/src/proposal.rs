@@ -7,8 +7,8 @@ use vaultyard_model::cluster::{ConfigurationChange, configuration_change};
 use vaultyard_model::duration::Short;
 use vaultyard_model::{Cluster, Version};
 
-use crate::plugins;
 use crate::versions::{self, UpgradePath};
+use crate::{audit, plugins};
 
 /// The backup taken before a version change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,6 +88,8 @@ pub struct Proposal {
     pub plugins: Vec<String>,
     /// Whether the plugins are rolled out on the old version first.
     pub plugins_first: bool,
+    /// The changes to `spec.audit`, one per line.
+    pub audit: Vec<String>,
     /// The current and desired number of servers.
     pub servers: (u8, u8),
     /// The backup before a version change.
@@ -112,13 +114,24 @@ impl Proposal {
         };
         let servers = (before.replicas.count(), after.replicas.count());
         let kept = Before::new(new, true);
-        Self { version, configuration, plugins, plugins_first, servers, kept, expected: None }
+        let audit = audit::changes(&old.audit, &new.audit);
+        Self {
+            version,
+            configuration,
+            plugins,
+            plugins_first,
+            audit,
+            servers,
+            kept,
+            expected: None,
+        }
     }
 
     /// Returns whether there are no changes.
     pub fn is_empty(&self) -> bool {
         self.version.is_none()
             && self.configuration == ConfigurationChange::None
+            && self.audit.is_empty()
             && self.servers.0 == self.servers.1
     }
 
@@ -139,7 +152,7 @@ impl Display for Proposal {
         if self.configuration != ConfigurationChange::None {
             writeln!(f, "~ the servers' configuration")?;
         }
-        self.plugins.iter().try_for_each(|line| writeln!(f, "{line}"))?;
+        self.plugins.iter().chain(&self.audit).try_for_each(|line| writeln!(f, "{line}"))?;
         let (before, after) = self.servers;
         if before != after {
             writeln!(f, "~ spec.servers.replicas: {before} → {after}")?;
@@ -166,6 +179,11 @@ impl Display for Proposal {
         if before < after {
             let separator = if self.replaces() || reloads { "\n      " } else { "" };
             write!(f, "{separator}{}", more(after - before))?;
+        }
+        if !self.audit.is_empty() {
+            let separator =
+                if self.replaces() || reloads || before != after { "\n      " } else { "" };
+            write!(f, "{separator}the audit devices change without a restart.")?;
         }
         if let Some(expected) = self.expected.as_ref().filter(|_| self.replaces()) {
             write!(f, "\n  order       {}\n  time        {}", expected.order(), expected.time())?;

@@ -191,6 +191,17 @@ macro_rules! reconciler_table {
             }),
             ..row("drift", ReportScope::OfLeader)
         }, per_cluster: drift::build;
+        /// Reports on the delivery of a server's audit log to the devices, if the document has any.
+        AUDIT = Row {
+            trusted: true,
+            quiet: true,
+            condition: Some(Shown {
+                kind: "AuditDelivered",
+                holds: ("Delivered", "every audit device receives the audit log"),
+                waits: ["Failing", "EntriesLost"],
+            }),
+            ..row("audit", ReportScope::OfEveryServer)
+        };
         /// Measures a server's storage, leases and tokens.
         STORAGE = Row { quiet: true, ..row("storage", ReportScope::OfEveryServer) }, per_server: storage_usage::build;
         /// Takes the snapshot before a version change, on Kubernetes.

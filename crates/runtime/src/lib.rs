@@ -3,6 +3,7 @@
 //! Nothing here depends on Kubernetes, the command line or a terminal.
 
 pub mod acme;
+pub mod audit;
 pub mod background;
 pub mod document;
 pub mod edit;

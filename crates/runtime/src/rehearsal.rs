@@ -24,7 +24,8 @@ use crate::progress::Progress;
 
 /// The sections removed from a copy, which would otherwise impersonate the original or change its resources. The
 /// listed fields of each are kept.
-const OUTSIDE: [(&str, &[&str]); 9] = [
+const OUTSIDE: [(&str, &[&str]); 10] = [
+    ("/spec/audit", &["file"]),
     ("/spec/certificates/public", &["privateCa"]),
     ("/spec/certificates/servers", &["privateCa"]),
     ("/spec/dns", &["zone", "host"]),
@@ -121,6 +122,7 @@ mod tests {
     #[test]
     fn a_copy_does_not_act_as_the_original_or_write_to_its_buckets() {
         let document = json!({"metadata": {"name": "vault"}, "spec": {
+            "audit": {"file": {"retain": 1}, "stdout": {}, "socket": {}, "syslog": {}, "http": {}},
             "keys": {"store": {"s3": {}}, "encryption": {"awsKms": {}}},
             "dns": {"zone": "example.com", "provider": {"rfc2136": {}}},
             "ingress": {"className": "gce"},
@@ -129,6 +131,7 @@ mod tests {
             "snapshots": {"store": {"s3": {}}},
         }});
         let left = json!({"metadata": {"name": "vault", "namespace": "copy"}, "spec": {
+            "audit": {"file": {"retain": 1}},
             "keys": {"encryption": {"awsKms": {}}},
             "dns": {"zone": "example.com"},
             "kubernetes": {"commonLabels": {"vaultyard.dev/rehearsal": "true"}},

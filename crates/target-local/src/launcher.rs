@@ -43,7 +43,6 @@ pub struct LocalLauncher {
     records: Arc<Mutex<()>>,
     paths: Paths,
     spawner: Spawner,
-    audit: Limit,
     /// The header in which the proxy forwards client certificates to servers.
     certificates: Option<String>,
     clock: Arc<dyn Clock>,
@@ -73,19 +72,8 @@ impl LocalLauncher {
     ) -> Self {
         let declared = Mutex::new(Declared { cluster, program, layout });
         let (renewed, inherited, noted) = Default::default();
-        let (records, audit, certificates) = (Arc::default(), growing::AUDIT, None);
-        Self {
-            declared,
-            renewed,
-            inherited,
-            noted,
-            records,
-            paths,
-            spawner,
-            audit,
-            certificates,
-            clock,
-        }
+        let (records, certificates) = (Arc::default(), None);
+        Self { declared, renewed, inherited, noted, records, paths, spawner, certificates, clock }
     }
 
     /// Adopts servers that are already running.
@@ -104,9 +92,10 @@ impl LocalLauncher {
         Self { certificates: Some(header), ..self }
     }
 
-    /// Sets the limit at which audit files are rotated.
-    pub fn with_audit_limit(self, audit: Limit) -> Self {
-        Self { audit, ..self }
+    /// Returns the declared limit at which audit files are rotated.
+    fn audit_limit(&self) -> Limit {
+        let file = lock(&self.declared).cluster.audit.file;
+        Limit { bytes: file.max_bytes, keep: file.retain }
     }
 
     /// Updates the declared cluster and the binary of its version. Running servers are not affected.
@@ -293,7 +282,9 @@ impl Launcher for LocalLauncher {
         let record = self.release(&place, &folder).await.map_err(|error| failed(chain(&error)))?;
         let release = record.release.clone();
         let records = self.records.clone();
-        prepare(folder.clone(), place, record, records, self.audit).await.map_err(failed)?;
+        prepare(folder.clone(), place, record, records, self.audit_limit())
+            .await
+            .map_err(failed)?;
         lock(&self.noted).remove(server);
         let now = self.clock.now();
         let process = Process::start(&self.spawner, &release, server, &folder, now)
@@ -349,7 +340,7 @@ impl Launcher for LocalLauncher {
         server: &ServerName,
         running: &dyn Running,
     ) -> Result<bool, HostError> {
-        let (folder, limit) = (self.paths.server(server), self.audit);
+        let (folder, limit) = (self.paths.server(server), self.audit_limit());
         let aside = blocking(move || growing::set_aside(&folder.audit(), limit))
             .await
             .map_err(|why| HostError { what: format!("rotate the audit file of {server}"), why })?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use vaultyard_model::cluster::{
-    Certificates, Checksum, Dns, DnsPolicy, DnsProvider, Encryption, ImageReference, Images,
+    Audit, Certificates, Checksum, Dns, DnsPolicy, DnsProvider, Encryption, ImageReference, Images,
     Ingress, Issuer, Keys, Kubernetes, Monitoring, Ownership, Plugin, PluginKind, PluginName,
     PluginSource, PrivateCa, Proxy, Replicas, Resources, Servers, SettingsSpec, Snapshots, Store,
 };
@@ -79,6 +79,7 @@ pub fn cluster(replicas: u64) -> Cluster {
             account_annotations: BTreeMap::new(),
             resources: Resources::default(),
         },
+        audit: Audit::default(),
         settings: SettingsSpec::default(),
         images: Images::default(),
         seal: None,

@@ -4,12 +4,13 @@
 use std::any::type_name;
 use std::time::Instant;
 
-use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
+use vaultyard_e2e::Collector;
+use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, SINGLE};
 
 use crate::changes::volumes;
 use crate::{
-    drift, first_run, holds, keys, kills, neighbours, operations, permissions, pods, recovery,
-    safety,
+    audit, drift, first_run, holds, keys, kills, neighbours, operations, permissions, pods,
+    recovery, safety,
 };
 
 /// Runs one scenario and prints its name and duration.
@@ -32,8 +33,12 @@ fn scenarios_with_injected_failures() {
 #[test]
 fn scenarios_with_a_single_server() {
     let _machines = Machines::shared();
-    let cluster = Kube::declared(SINGLE);
+    let collector = Collector::at(BRIDGE);
+    let cluster = Kube::declared(&format!("{SINGLE}{}", audit::devices(&collector)));
     goes_through(&cluster, first_run::rendered_objects_are_applied_by_kubectl_and_then_brought_up);
+    goes_through(&cluster, |cluster| {
+        audit::entries_wait_for_the_collector_and_reach_every_device(cluster, &collector);
+    });
     goes_through(&cluster, neighbours::reapplying_rendered_objects_changes_nothing);
     goes_through(
         &cluster,

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod all_clusters;
+mod audit;
 mod bad_input;
 mod certificate_authority;
 mod changes;

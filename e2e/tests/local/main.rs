@@ -4,6 +4,7 @@
 
 mod advisories;
 mod attestations;
+mod audit;
 mod bad_input;
 mod bad_versions;
 mod certificates;

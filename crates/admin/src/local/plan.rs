@@ -67,6 +67,7 @@ fn describe(proposal: &Proposal, cluster: &Cluster, status: Option<&Status>) -> 
             reversible: *upgrade_path == UpgradePath::BothWays,
         }),
         configuration: *configuration != ConfigurationChange::None,
+        audit: proposal.audit.clone(),
         replaces: proposal.replaces(),
         order: expected.map(|expected| expected.order.clone()),
         expected_seconds: expected.map(|expected| expected.takes.as_secs()),

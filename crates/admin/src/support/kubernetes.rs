@@ -92,6 +92,7 @@ async fn objects(cluster: &ClusterHandle, namespace: &str) -> (Vec<Entry>, Vec<V
         join_all(KINDS.map(|(_, kind)| list(kind))),
         in_time(api.list(kind::EVENT, Some(namespace), &[])),
     );
+    let pods = pods.map(|all| all.into_iter().map(without_audit_entries).collect::<Vec<_>>());
     let events = events.map(|all| Content::json(summaries(&all, name)));
     let mut entries = vec![Entry::new(format!("events/{namespace}.json"), events)];
     let lists = KINDS.iter().map(|(file, _)| *file).zip(others).chain([("pods", pods.clone())]);
@@ -187,7 +188,9 @@ async fn log(
 ) -> Result<Content, ApiError> {
     let lines = api.log_of_instance(pod, container, LOG_LINES, false, previous).await?;
     let text = lines.try_fold(String::new(), async |mut text, line| {
-        text.extend([&line, "\n"]);
+        if container != UNSEALER || !is_audit_entry(&line) {
+            text.extend([&line, "\n"]);
+        }
         if text.len() > 2 * FILE_LIMIT {
             text = last_lines(&text, FILE_LIMIT).to_owned();
         }
@@ -196,9 +199,36 @@ async fn log(
     text.await.map(Content::Lines)
 }
 
+/// Returns whether a line of an unsealer's output is from `spec.audit.stdout`. It may lack its beginning.
+fn is_audit_entry(line: &str) -> bool {
+    line.ends_with('}') && !line.starts_with("{\"timestamp\":")
+}
+
+/// Removes audit entries from the end of the unsealer's log, which the kubelet copies to the pod's status after a crash.
+fn without_audit_entries(mut pod: Value) -> Value {
+    let sidecars = pod.pointer_mut("/status/initContainerStatuses").and_then(Value::as_array_mut);
+    for status in sidecars.into_iter().flatten() {
+        for path in ["/state/terminated/message", "/lastState/terminated/message"] {
+            if let Some(Value::String(log)) = status.pointer_mut(path) {
+                *log =
+                    log.lines().filter(|line| !is_audit_entry(line)).collect::<Vec<_>>().join("\n");
+            }
+        }
+    }
+    pod
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn audit_entries_are_removed_from_an_unsealers_last_output() {
+        let pod = |log: &str| json!({"status": {"initContainerStatuses": [{"lastState": {"terminated": {"message": log}}}]}});
+        let own = "{\"timestamp\":\"2027\"}\nError: a";
+        let mixed = format!("th\":\"secret/a\"}}}}\n{{\"time\":\"2027\"}}\n{own}");
+        assert_eq!(without_audit_entries(pod(&mixed)), pod(own));
+    }
 
     #[test]
     fn only_the_events_of_the_cluster_are_kept_in_order() {

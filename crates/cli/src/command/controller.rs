@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use vaultyard_controllers::{
-    certificates, cluster, images, key_commands, key_store, open_snapshot, prepare, prover, proxy,
-    reads, receiving, server_metrics, unsealer,
+    audit, certificates, cluster, images, key_commands, key_store, open_snapshot, prepare, prover,
+    proxy, reads, receiving, server_metrics, unsealer,
 };
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::logging;
@@ -28,6 +28,7 @@ pub(super) fn run(verbose: u8, controller: Controller) -> Result<ExitCode, Failu
         Controller::ReceiveSnapshot { bytes } => wait(receiving::receive(bytes)),
         Controller::OpenSnapshot { name } => wait(open_snapshot::run(&name)),
         Controller::Reads => reads::print(),
+        Controller::Audit { from, tail } => audit::print(from, tail),
         Controller::Metrics => wait(server_metrics::print()),
         Controller::Prover => wait(prover::run()),
         Controller::Proxy => wait(proxy::run()),

@@ -2,6 +2,7 @@
 
 use tokio::sync::watch;
 use vaultyard_api as api;
+use vaultyard_audit::Deliveries;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::status::Status;
 use vaultyard_model::{Cluster, Version};
@@ -21,6 +22,8 @@ pub struct Channels {
     pub end: watch::Sender<Option<End>>,
     /// Whether the wait for the first `Ready` has timed out.
     pub overdue: watch::Sender<bool>,
+    /// The progress of audit forwarding.
+    pub(crate) audit: Deliveries,
     /// The seal and the pause.
     pub(crate) holds: watch::Sender<Holds>,
     /// The declared cluster.
@@ -60,6 +63,7 @@ impl Channels {
             published: watch::Sender::new(Vec::new()),
             end: watch::Sender::new(None),
             overdue: watch::Sender::new(false),
+            audit: Deliveries::default(),
             holds: watch::Sender::new(holds),
             cluster: watch::Sender::new(cluster),
             generation: watch::Sender::new(1),

@@ -76,6 +76,7 @@ impl RunningServers {
         stop_all(&servers, &order, |name| progress.waiting(format!("stopping {name}"))).await;
         let names: Vec<_> = order.iter().map(|stop| stop.server.as_str()).collect();
         progress.done(format!("the servers are stopped: {}", names.join(", ")));
+        channels.audit.flush().await;
         // Remove the socket, so that new callers fail instead of hanging.
         std::fs::remove_file(target_ports.prepared.state.paths().control_socket()).ok();
         drop(tasks);

@@ -6,6 +6,8 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use tokio::sync::watch;
+use tokio::task::JoinSet;
+use vaultyard_audit::{AuditLog, Forwarder};
 use vaultyard_certificates::tls::Swappable;
 use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_engine::supervisor::Supervised;
@@ -15,12 +17,15 @@ use vaultyard_model::layout::ServerPlace;
 use vaultyard_model::port::host::{Host, HostError};
 use vaultyard_model::status::CertificateStatus;
 use vaultyard_plan::reconcilers;
+use vaultyard_runtime::audit::HeaderFiles;
+use vaultyard_runtime::background;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::reconcilers::reload::Configuration;
 use vaultyard_runtime::reconcilers::served_certificate::Loading;
 use vaultyard_runtime::reconcilers::{Ports, ServerPorts, never, start_per_server};
 use vaultyard_target_local::LocalLauncher;
 
+use super::channels::Channels;
 use super::target_ports::TargetPorts;
 use crate::certificates::{
     CertificateReconciler, Public, ServerCertificate, proxy_certificate_spec, proxy_folder,
@@ -56,6 +61,28 @@ pub(super) fn start_shared(
         start_per_server(ports, &server, running);
     }
     Ok(())
+}
+
+/// Starts forwarding each server's audit log, and returns those tasks. They outlast the reconcilers and the servers.
+pub(super) fn start_audit(
+    target_ports: &TargetPorts,
+    channels: &Channels,
+    running: &mut Running,
+) -> JoinSet<()> {
+    let mut forwarders = JoinSet::new();
+    for ServerPlace { name, .. } in &target_ports.layout().servers {
+        let forwarder = Forwarder {
+            server: name.clone(),
+            log: AuditLog(target_ports.paths().server(name).audit()),
+            cluster: channels.cluster.subscribe(),
+            secrets: Arc::new(HeaderFiles),
+            has_stdout: !background::is_detached(),
+            deliveries: channels.audit.clone(),
+        };
+        forwarders.spawn(forwarder.run());
+        running.start(&reconcilers::AUDIT, Some(name), channels.audit.reporter(name), never());
+    }
+    forwarders
 }
 
 /// Starts the certificate reconciler, and returns the certificates that it sees in handshakes.

@@ -16,7 +16,7 @@ pub(super) fn settings(spec: &Spec) -> Result<SettingsSpec, Misread> {
 }
 
 /// Converts a source. Validation has ensured that exactly one field is set.
-fn source(source: &document::SecretSource) -> Result<SecretSource, Misread> {
+pub(super) fn source(source: &document::SecretSource) -> Result<SecretSource, Misread> {
     Ok(match &source.secret_key_ref {
         Some(entry) => SecretSource::Kubernetes {
             name: entry.name.value()?.to_string(),

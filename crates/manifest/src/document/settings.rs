@@ -13,8 +13,8 @@ use crate::scalar::FormattedString;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("x-vaultyard-one-of" = true))]
 pub(crate) struct SecretSource {
-    /// A file on the machine that runs the command. On Kubernetes, the cluster cannot read it to revert drift or to
-    /// apply a `VaultSettings` object.
+    /// A file on the machine that runs the command. On Kubernetes, the cluster cannot read it to revert drift, to
+    /// apply a `VaultSettings` object or to send audit entries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) file: Option<FormattedString<PathBuf>>,
     /// An entry of a Secret in the cluster's namespace.

@@ -197,7 +197,7 @@ impl Web {
         }
     }
 
-    fn parse(text: &str) -> Option<Self> {
+    pub(super) fn parse(text: &str) -> Option<Self> {
         let (tls, rest) = match text.split_once("://")? {
             ("https", rest) => (true, rest),
             ("http", rest) => (false, rest),
@@ -217,7 +217,8 @@ impl Web {
         &self.address
     }
 
-    fn is_this_machine(&self) -> bool {
+    /// Returns whether the host is a loopback address.
+    pub fn is_this_machine(&self) -> bool {
         match &self.address.host {
             Host::Ip(ip) => ip.is_loopback(),
             Host::Name(name) => name.as_str() == "localhost",
@@ -253,6 +254,11 @@ pub(super) fn host_and_port(text: &str, default: u16) -> Option<Address> {
     Some(Address { host, port })
 }
 
+/// Returns whether the path or query of a URL can have this character unescaped.
+pub(super) fn is_url_character(c: char) -> bool {
+    c.is_ascii_graphic() && !"\"<>\\^`{|}#".contains(c)
+}
+
 /// An HTTPS URL: `https://acme.example/directory`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Page(String);
@@ -263,8 +269,7 @@ impl Page {
         let rest = text.strip_prefix("https://")?;
         let (place, path) = rest.split_once('/').unwrap_or((rest, ""));
         host_and_port(place, 443)?;
-        let plain = |c: char| c.is_ascii_graphic() && !"\"<>\\^`{|}#".contains(c);
-        path.chars().all(plain).then(|| Self(text.to_owned()))
+        path.chars().all(is_url_character).then(|| Self(text.to_owned()))
     }
 
     /// Returns the full URL.

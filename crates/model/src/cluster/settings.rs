@@ -17,11 +17,7 @@ pub struct SettingsSpec {
 impl SettingsSpec {
     /// Returns the names of the Kubernetes Secrets that hold any of the secrets.
     pub fn kubernetes_secrets(&self) -> BTreeSet<&str> {
-        let names = self.secrets.values().filter_map(|source| match source {
-            SecretSource::Kubernetes { name, .. } => Some(name.as_str()),
-            SecretSource::File(_) => None,
-        });
-        names.collect()
+        self.secrets.values().filter_map(SecretSource::kubernetes_secret).collect()
     }
 }
 
@@ -37,4 +33,14 @@ pub enum SecretSource {
         /// The entry's key.
         key: String,
     },
+}
+
+impl SecretSource {
+    /// Returns the name of its Kubernetes Secret, if it is in one.
+    pub(super) fn kubernetes_secret(&self) -> Option<&str> {
+        match self {
+            Self::Kubernetes { name, .. } => Some(name),
+            Self::File(_) => None,
+        }
+    }
 }

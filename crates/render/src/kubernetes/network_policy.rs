@@ -5,6 +5,7 @@
 //! the user's own policy.
 
 mod api_server;
+mod audit;
 mod egress;
 mod keys;
 pub(super) mod providers;
@@ -94,6 +95,7 @@ fn servers(cluster: &Cluster, names: &Names, ports: &Ports) -> Object {
                 .chain(to_api_server)
                 .chain(keys::server_clients(cluster, &open))
                 .chain(registries::plugin_egress(cluster, &open))
+                .chain(audit::server_clients(cluster))
                 .chain(egress::server_clients(cluster))
                 .collect(),
         },

@@ -82,7 +82,8 @@ fn unsealer_rules(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
         rule("vaultyard.dev", "vaultsettings/status", own(), ["patch"]),
     ];
     // A rule without names would cover every Secret.
-    let secrets = cluster.settings.kubernetes_secrets();
+    let mut secrets = cluster.settings.kubernetes_secrets();
+    secrets.extend(cluster.audit.kubernetes_secrets());
     if !secrets.is_empty() {
         rules.push(rule("", "secrets", secrets.into_iter().map(str::to_owned), READ));
     }

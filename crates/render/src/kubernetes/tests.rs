@@ -212,6 +212,42 @@ fn settings_change_no_pod_and_allow_reading_only_their_secrets() {
     assert_eq!((after.name.as_str(), &after.body["rules"]), ("vault-unsealer", &json!(rules)));
 }
 
+#[test]
+fn audit_devices_change_no_pod_and_open_only_their_ports_and_secrets() {
+    use vaultyard_model::cluster::{
+        AuditDevice, AuditHttp, AuditSocket, BatchFormat, HttpUrl, SocketUrl,
+    };
+    let (before, mut after) = (everything(&sample::cluster(3)), sample::cluster(3));
+    let changed = |cluster: &Cluster| -> Vec<Json> {
+        let all = everything(cluster).into_iter().zip(&before);
+        all.filter(|(new, old)| new.body != old.body).map(|(new, _)| new.body).collect()
+    };
+    after.audit.devices.push(AuditDevice::Stdout);
+    assert!(changed(&after).is_empty());
+    let token = SecretSource::Kubernetes { name: "logs".into(), key: "token".into() };
+    after.audit.devices.extend([
+        AuditDevice::Socket(AuditSocket {
+            address: SocketUrl::new("udp://a:514").unwrap(),
+            ca_bundle: None,
+        }),
+        AuditDevice::Http(AuditHttp {
+            url: HttpUrl::new("https://b:8088/in").unwrap(),
+            format: BatchFormat::Json,
+            headers: [("Authorization".to_owned(), token)].into(),
+            ca_bundle: None,
+        }),
+    ]);
+    let last = |body: &Json| {
+        let rules = body["rules"].as_array().or(body["spec"]["egress"].as_array());
+        rules.unwrap().last().unwrap().clone()
+    };
+    let added: Vec<_> = changed(&after).iter().map(last).collect();
+    let secret = json!({"apiGroups": [""], "resources": ["secrets"], "resourceNames": ["logs"], "verbs": ["get"]});
+    let ports =
+        json!({"ports": [{"port": 514, "protocol": "UDP"}, {"port": 8088, "protocol": "TCP"}]});
+    assert!(added.len() == 2 && added.contains(&secret) && added.contains(&ports), "{added:#?}");
+}
+
 /// The permissions are to review tokens, and to read nodes and volumes.
 #[test]
 fn two_accounts_have_one_cluster_wide_permission_each_and_no_pod_uses_them() {

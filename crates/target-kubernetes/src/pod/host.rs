@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 use vaultyard_durable::growing::{self, Limit};
 use vaultyard_durable::{self as durable, absent};
+use vaultyard_model::Cluster;
 use vaultyard_model::ServerName;
 use vaultyard_model::observed::{Exit, LastEnd, ProcessSeen};
 use vaultyard_model::port::clock::Clock;
@@ -120,11 +121,13 @@ impl PodHost {
     }
 
     /// Rotates the audit file forever, so that it does not fill the volume and stop the server from serving.
-    pub async fn rotate_audit(self) {
+    pub async fn rotate_audit(self, cluster: watch::Receiver<Cluster>) {
         let mut last_logged = None;
         loop {
             sleep(AUDIT_CHECK).await;
-            let failed = self.set_audit_aside(growing::AUDIT).await.err();
+            let file = cluster.borrow().audit.file;
+            let limit = Limit { bytes: file.max_bytes, keep: file.retain };
+            let failed = self.set_audit_aside(limit).await.err();
             if let Some(error) = failed.as_ref().filter(|_| failed != last_logged) {
                 warn!(server = %self.server, "{error}");
             }

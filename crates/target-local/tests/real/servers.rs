@@ -8,8 +8,8 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use tokio::io::{AsyncBufReadExt, BufReader};
-use vaultyard_durable::growing::Limit;
 use vaultyard_model::Value;
+use vaultyard_model::cluster::AuditFile;
 use vaultyard_model::observed::Exit;
 use vaultyard_model::port::launcher::{Launcher, SignalKind};
 use vaultyard_target_local::process::leftover::leftovers;
@@ -138,8 +138,9 @@ async fn an_invalid_binary_is_a_launch_error() {
 
 #[tokio::test]
 async fn an_audit_file_is_reopened_after_rotation() {
-    let yard = Yard::new();
-    let launcher = yard.launcher().with_audit_limit(Limit { bytes: 10, keep: 2 });
+    let mut yard = Yard::new();
+    yard.cluster.audit.file = AuditFile { max_bytes: 10, retain: 2 };
+    let launcher = yard.launcher();
     let (server, folder) = (yard.server(), yard.server_folder());
     let running = launcher.launch(&server).await.unwrap();
     until("the server listens", || yard.listens()).await;
@@ -198,8 +199,9 @@ async fn a_running_servers_reload_stays_pending_until_it_is_acknowledged() {
 
 #[tokio::test]
 async fn a_large_audit_file_is_rotated_before_the_start() {
-    let yard = Yard::new();
-    let launcher = yard.launcher().with_audit_limit(Limit { bytes: 10, keep: 2 });
+    let mut yard = Yard::new();
+    yard.cluster.audit.file = AuditFile { max_bytes: 10, retain: 2 };
+    let launcher = yard.launcher();
     let audit = yard.server_folder().audit();
     std::fs::create_dir_all(audit.parent().unwrap()).unwrap();
     std::fs::write(&audit, "a line of an earlier life\n").unwrap();

@@ -14,6 +14,9 @@ spec:
     restoreTest: {interval: 24h}
     store:
       googleStorage: {bucket: %project%-vault-production-snapshots}
+  audit:
+    # Cloud Logging collects the output of containers.
+    stdout: {}
   dns:
     host: vault.%domain%
   monitoring:
