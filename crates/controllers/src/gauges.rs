@@ -25,7 +25,7 @@ pub fn controller(registry: &mut Registry, lease: &str, leads: bool, corrected: 
 
 #[cfg(test)]
 mod tests {
-    use vaultyard_runtime::metrics::server::prometheus_text;
+    use prometheus_client::encoding::text::encode;
 
     use super::*;
 
@@ -33,6 +33,8 @@ mod tests {
     fn the_manual_lists_every_metric() {
         let mut registry = Registry::with_prefix("vaultyard");
         controller(&mut registry, "vault-cluster-controller", true, &Counter::default());
-        vaultyard_testkit::generated::metrics("controller metrics", &prometheus_text(&registry));
+        let mut text = String::new();
+        encode(&mut text, &registry).unwrap();
+        vaultyard_testkit::generated::metrics("controller metrics", &text);
     }
 }

@@ -28,6 +28,7 @@ use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::pod::Paths;
 use vaultyard_target_kubernetes::{Api, Reference};
 
+use super::audit::PodAudit;
 use super::blocking_error::BlockingError;
 use super::draining::Draining;
 use super::holding::{HELD, HOLD, QUESTION};
@@ -59,6 +60,8 @@ pub(crate) struct UnsealerApi {
     draining: Draining,
     /// The expiry of the pod's certificates.
     pub(crate) expiries: Expiries,
+    /// The forwarder of the audit log.
+    pub(crate) audit: PodAudit,
 }
 
 /// The state that is available once the unsealer has started.
@@ -86,7 +89,7 @@ pub(crate) struct Begun {
 
 impl UnsealerApi {
     /// Creates the handlers of an unsealer that has not started yet.
-    pub(crate) fn new(pod: Arc<ServerPod>) -> Self {
+    pub(crate) fn new(pod: Arc<ServerPod>, audit: PodAudit) -> Self {
         let blocking_error = BlockingError::default();
         Self {
             pod,
@@ -94,6 +97,7 @@ impl UnsealerApi {
             begun: OnceLock::new(),
             expiries: Expiries::default(),
             draining: Draining::default(),
+            audit,
         }
     }
 
@@ -246,6 +250,7 @@ impl UnsealerApi {
     /// Builds a new registry from the current state for each scrape.
     fn gauges(&self) -> Registry {
         let mut registry = Registry::with_prefix("vaultyard");
+        registry.register_collector(Box::new(self.audit.deliveries.clone()));
         registry.register_collector(Box::new(self.expiries.clone()));
         if let Some(begun) = self.begun.get() {
             registry.register_collector(Box::new(SnapshotTimes(begun.kept_snapshots.clone())));

@@ -25,7 +25,7 @@ pub fn section(page: &str, name: &str, text: &str) {
     }
 }
 
-/// Like [`section`], for a table in `docs/monitoring.md` of the metrics in this Prometheus text.
+/// Like [`section`], for a table in `docs/monitoring.md` of the metrics in this OpenMetrics text.
 ///
 /// # Panics
 /// If the section is missing or differs.
@@ -35,11 +35,23 @@ pub fn metrics(name: &str, text: &str) {
         let mut lines = family.lines();
         let (name, help) = lines.next()?.split_once(' ')?;
         let kind = lines.next()?.rsplit(' ').next()?;
-        let pairs = lines.filter_map(|line| line.split_once('{')).flat_map(|(_, pairs)| pairs.split(','));
-        let labels = pairs.filter_map(|pair| pair.split_once('=')).filter(|(label, _)| *label != "le");
-        let labels = Vec::from_iter(BTreeSet::from_iter(labels.map(|(label, _)| format!("`{label}`"))));
-        Some(format!("| `{name}` | {kind} | {} | {}. |\n", labels.join(", "), help.trim_end_matches('.')))
+        let suffix = if kind == "counter" { "_total" } else { "" };
+        let pairs =
+            lines.filter_map(|line| line.split_once('{')).flat_map(|(_, pairs)| pairs.split(','));
+        let labels =
+            pairs.filter_map(|pair| pair.split_once('=')).filter(|(label, _)| *label != "le");
+        let labels =
+            Vec::from_iter(BTreeSet::from_iter(labels.map(|(label, _)| format!("`{label}`"))));
+        Some(format!(
+            "| `{name}{suffix}` | {kind} | {} | {}. |\n",
+            labels.join(", "),
+            help.trim_end_matches('.')
+        ))
     };
     let rows = String::from_iter(BTreeSet::from_iter(text.split("# HELP ").filter_map(row)));
-    section("monitoring.md", name, &format!("| metric | type | labels | description |\n|---|---|---|---|\n{rows}"));
+    section(
+        "monitoring.md",
+        name,
+        &format!("| metric | type | labels | description |\n|---|---|---|---|\n{rows}"),
+    );
 }

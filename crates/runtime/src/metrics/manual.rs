@@ -7,7 +7,7 @@ use vaultyard_model::status::Phase;
 use vaultyard_model::storage::StorageUsage;
 use vaultyard_testkit::{generated, sample};
 
-use super::server::{ServerSample, prometheus_text};
+use super::server::ServerSample;
 use super::snapshots::SnapshotTimes;
 use super::*;
 use crate::expiry::{Expiries, Expiry, Replacement};
@@ -78,5 +78,7 @@ fn everything() -> Registry {
 
 #[test]
 fn the_manual_lists_every_metric() {
-    generated::metrics("metrics", &prometheus_text(&everything()));
+    let mut text = String::new();
+    encode(&mut text, &everything()).unwrap();
+    generated::metrics("metrics", &text);
 }

@@ -50,7 +50,7 @@ impl ServerSample<'_> {
     }
 
     /// Registers the gauges whose values are known. A server that does not respond counts as sealed.
-    pub fn register(&self, registry: &mut Registry, generates_root: Option<bool>) {
+    pub(super) fn register(&self, registry: &mut Registry, generates_root: Option<bool>) {
         let (seen, usage) = (self.seen(), self.usage.unwrap_or_default());
         let sealed = !seen.and_then(ServerSeen::state).is_some_and(State::is_unsealed);
         let serves = self.is_leader() && self.observed.is_some_and(Observed::serves);
@@ -110,7 +110,7 @@ impl ServerSample<'_> {
 
 /// Encodes a registry in the Prometheus text format. Unlike OpenMetrics, that has no end marker, and describes a
 /// counter under the name of its samples.
-pub fn prometheus_text(registry: &Registry) -> String {
+fn prometheus_text(registry: &Registry) -> String {
     let mut text = String::new();
     // Writing to a string cannot fail.
     encode(&mut text, registry).ok();

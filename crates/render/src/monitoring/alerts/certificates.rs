@@ -5,8 +5,7 @@ use crate::monitoring::subject::server_pattern;
 
 /// The names of the proxies' certificates from the private CA.
 const PROXY: &str = "proxy|proxy-to-.+";
-const OVERDUE: &str =
-    "Its renewal is overdue, and connections fail once it expires. Run `vaultyard status` for the cause.";
+const OVERDUE: &str = "Its renewal is overdue, and connections fail once it expires. Run `vaultyard status` for the cause.";
 const REPLACE: &str = "It must be replaced. Run `vaultyard status` for the remedy.";
 
 /// Returns the alerts on the certificates that servers and proxies export.
@@ -15,7 +14,12 @@ pub(super) fn alerts(subject: &Subject<'_>) -> Vec<Alert> {
     let rows = [
         ("VaultyardServerCertificateEnds", CRITICAL, format!(r#"=~"{servers}""#), OVERDUE),
         ("VaultyardProxyCertificateEnds", CRITICAL, format!(r#"=~"{PROXY}""#), OVERDUE),
-        ("VaultyardCertificateExpiring", WARNING, format!(r#"!~"{servers}|{PROXY}|public""#), REPLACE),
+        (
+            "VaultyardCertificateExpiring",
+            WARNING,
+            format!(r#"!~"{servers}|{PROXY}|public""#),
+            REPLACE,
+        ),
     ];
     Vec::from(rows.map(|(name, severity, names, description)| {
         let select = |metric: &str| subject.application(&format!("{metric}{{certificate{names}}}"));
@@ -34,8 +38,8 @@ fn expiring(
     (name, severity, description): (&'static str, &'static str, &'static str),
     select: impl Fn(&str) -> String,
 ) -> Alert {
-    let [expiry, warning] =
-        ["expiry", "warning"].map(|kind| select(&format!("vaultyard_certificate_{kind}_timestamp_seconds")));
+    let [expiry, warning] = ["expiry", "warning"]
+        .map(|kind| select(&format!("vaultyard_certificate_{kind}_timestamp_seconds")));
     Alert {
         name,
         // Several pods can report the same certificate.
