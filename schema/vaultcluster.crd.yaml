@@ -1364,6 +1364,163 @@ spec:
                               Default: the regional endpoint.
                             type: string
                             pattern: ^https?://[^/]+/?$
+              audit:
+                description: |-
+                  The audit log. Every server writes it to a file on its volume, and Vaultyard forwards the entries to the other devices, so a slow or absent collector delays no request. Changes restart nothing.
+
+                  Default: only the file.
+                type: object
+                properties:
+                  file:
+                    description: |-
+                      The size and retention of the file on each server's volume. Entries wait there while another device fails.
+
+                      Default: 64Mi, and 3 rotated files.
+                    type: object
+                    properties:
+                      maxSize:
+                        description: |-
+                          The size above which the file is rotated. It is checked every 30 seconds.
+
+                          From 1Mi to 16Gi.
+                        type: string
+                        pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?$
+                      retain:
+                        description: How many rotated files are retained.
+                        type: integer
+                        minimum: 1
+                        maximum: 100
+                  stdout:
+                    description: |-
+                      Print entries to the standard output of the container `unsealer`, or of `vaultyard up` in the foreground.
+
+                      Default: none.
+                    type: object
+                  socket:
+                    description: |-
+                      Send entries to a socket, one JSON object per line.
+
+                      Default: none.
+                    type: object
+                    required:
+                    - address
+                    properties:
+                      address:
+                        description: "`tcp://HOST:PORT`, `tls://HOST:PORT`, `udp://HOST:PORT` or, on one machine, a stream socket at `unix:///PATH`."
+                        type: string
+                        pattern: ^((tcp|tls|udp)://[^/]+:[0-9]+|unix:///.*)$
+                      caBundle:
+                        description: |-
+                          The CA certificates (PEM) to trust for `tls://`.
+
+                          Default: the system's CAs.
+                        type: string
+                        pattern: -----BEGIN CERTIFICATE-----
+                  syslog:
+                    description: |-
+                      Send entries to a syslog server.
+
+                      Default: none.
+                    type: object
+                    required:
+                    - address
+                    properties:
+                      address:
+                        description: "`tcp://HOST:PORT`, `tls://HOST:PORT`, `udp://HOST:PORT` or, on one machine, a datagram socket such as `unix:///dev/log`."
+                        type: string
+                        pattern: ^((tcp|tls|udp)://[^/]+:[0-9]+|unix:///.*)$
+                      caBundle:
+                        description: |-
+                          The CA certificates (PEM) to trust for `tls://`.
+
+                          Default: the system's CAs.
+                        type: string
+                        pattern: -----BEGIN CERTIFICATE-----
+                      facility:
+                        description: The facility of the messages. Their severity is `info`.
+                        type: string
+                        enum:
+                        - user
+                        - daemon
+                        - auth
+                        - authpriv
+                        - local0
+                        - local1
+                        - local2
+                        - local3
+                        - local4
+                        - local5
+                        - local6
+                        - local7
+                      tag:
+                        description: |-
+                          The application name in the messages.
+
+                          Default: the cluster's name.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        maxLength: 40
+                  http:
+                    description: |-
+                      Post entries to an HTTP endpoint, in batches.
+
+                      Default: none.
+                    type: object
+                    required:
+                    - url
+                    properties:
+                      url:
+                        description: The URL to which entries are posted. Redirects are not followed.
+                        type: string
+                        pattern: ^https?://[^/@]+(/.*)?$
+                      format:
+                        description: The format of a request's body.
+                        type: string
+                        enum:
+                        - json
+                        - ndjson
+                      headers:
+                        description: |-
+                          Additional headers, such as `Authorization`. Each value is read from a `file` on one machine, or from a `secretKeyRef` on Kubernetes. They require `https://`, except on loopback.
+
+                          Default: none.
+                        type: object
+                        additionalProperties:
+                          description: Where the value of a secret is stored.
+                          type: object
+                          minProperties: 1
+                          maxProperties: 1
+                          properties:
+                            file:
+                              description: >-
+                                A file on the machine that runs the command. On Kubernetes, the cluster cannot
+                                read it to revert drift, to apply a `VaultSettings` object or to send audit
+                                entries.
+                              type: string
+                              pattern: ^/
+                            secretKeyRef:
+                              description: An entry of a Secret in the cluster's namespace.
+                              type: object
+                              required:
+                              - name
+                              - key
+                              properties:
+                                name:
+                                  description: The name of the Secret.
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  maxLength: 253
+                                key:
+                                  description: The key of the entry.
+                                  type: string
+                                  maxLength: 255
+                      caBundle:
+                        description: |-
+                          The CA certificates (PEM) to trust for `https://`.
+
+                          Default: the system's CAs.
+                        type: string
+                        pattern: -----BEGIN CERTIFICATE-----
               certificates:
                 description: The certificate issuers.
                 type: object
@@ -1932,8 +2089,9 @@ spec:
                   message: "proxy.proxyProtocol cannot be used with a GKE class: the client address is sent in a header"
               monitoring:
                 description: >-
-                  Monitoring on Kubernetes. Nothing is created by default. On one machine this is
-                  ignored; `up` shows the address of the metrics.
+                  Monitoring on Kubernetes. Nothing is created by default. On one machine only
+                  `runbookUrl` applies; `vaultyard render --monitoring` prints the files for
+                  Prometheus and Grafana.
                 type: object
                 properties:
                   podMonitoring:
@@ -1965,17 +2123,41 @@ spec:
                         type: string
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         maxLength: 253
+                  prometheus:
+                    description: |-
+                      Metrics are collected by a Prometheus that is configured with files. NetworkPolicies admit it, and `vaultyard render --monitoring` prints the files.
+
+                      Default: none.
+                    type: object
+                    properties:
+                      namespace:
+                        description: |-
+                          The namespace of Prometheus. Only pods there can read the metrics.
+
+                          Default: any: every pod can read the metrics.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        maxLength: 253
                   alerts:
                     description: "Create alert rules: sealed server, no leader, expiring certificate and more. Needs podMonitoring or podMonitor."
                     type: boolean
                   dashboard:
                     description: "Create a Grafana dashboard: a ConfigMap with the label `grafana_dashboard`, which Grafana's sidecar finds."
                     type: boolean
+                  runbookUrl:
+                    description: |-
+                      The URL of your copy of `docs/monitoring.md`. Each alert's `runbook_url` links to its section there.
+
+                      Default: the relative link docs/monitoring.md.
+                    type: string
+                    pattern: ^https://[^/]+
                 x-kubernetes-validations:
                 - rule: "!has(self.podMonitoring) || !has(self.podMonitor)"
                   message: podMonitoring and podMonitor are mutually exclusive
                 - rule: "!has(self.alerts) || !self.alerts || has(self.podMonitoring) || has(self.podMonitor)"
                   message: alerts require podMonitoring or podMonitor
+                - rule: "!has(self.prometheus) || !(has(self.podMonitoring) || has(self.podMonitor))"
+                  message: prometheus cannot be combined with podMonitoring or podMonitor
               kubernetes:
                 description: >-
                   Settings for all objects and pods on Kubernetes, named as in a pod. Ignored on
@@ -2258,7 +2440,8 @@ spec:
                     file:
                       description: >-
                         A file on the machine that runs the command. On Kubernetes, the cluster cannot
-                        read it to revert drift or to apply a `VaultSettings` object.
+                        read it to revert drift, to apply a `VaultSettings` object or to send audit
+                        entries.
                       type: string
                       pattern: ^/
                     secretKeyRef:

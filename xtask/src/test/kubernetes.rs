@@ -43,9 +43,10 @@ pub(super) fn soak(name: &str) -> Result<(), String> {
     // Tests start these, and nothing can be fetched where tests run.
     cluster::policy_enforcer()?;
     parts::traefik::fetch()?;
-    parts::prometheus::fetch()?;
+    let prometheus = parts::prometheus::fetch()?;
     on_the_cluster(&["up", "--from-source"], |tests| {
-        let tests = tests.with_the_released_program()?;
+        let mut tests = tests.with_the_released_program()?;
+        tests.variables.push(("VAULTYARD_PROMETHEUS", prometheus.into()));
         let name = format!("soak::{name}");
         tests.run("kubernetes", &[&name, "--nocapture", "--test-threads=1"])
     })

@@ -1582,6 +1582,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1628,6 +1630,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1767,7 +1771,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: b76c2defa264e128369b0c3ce3d937c0ac08081a7e2312248e0429f63a5aa941
+        vaultyard.dev/configuration-hash: cec31303acc6b83fbcfdb05d653f6bbb842926d8a6166d44c82d1a37e899df51
       labels:
         app.kubernetes.io/component: server
         app.kubernetes.io/instance: vault
@@ -1806,6 +1810,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

@@ -1582,6 +1582,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1628,6 +1630,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1767,7 +1771,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: 8baf78ef0c028449dde1d9b24cc3cc3efe3042f1d4197a3c41b9e1409fc83667
+        vaultyard.dev/configuration-hash: 6e1bd37f7753ee7b99df2c9c88f95717c533565f682383908dae8a3c4e982186
       labels:
         app.kubernetes.io/component: server
         app.kubernetes.io/instance: vault
@@ -1806,6 +1810,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

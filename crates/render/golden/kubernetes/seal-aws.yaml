@@ -1603,6 +1603,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1649,6 +1651,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1789,7 +1793,7 @@ spec:
     metadata:
       annotations:
         eks.amazonaws.com/skip-containers: unsealer
-        vaultyard.dev/configuration-hash: 6fa5fa3ba5ba4b183741a18c29668d8514efab2748813c2bec5d423f671f26df
+        vaultyard.dev/configuration-hash: 99cebe338fe12b57a7a3793dc2956dd6eddfaf50da3fc4188b3aa91180f13867
       labels:
         app.kubernetes.io/component: server
         app.kubernetes.io/instance: vault
@@ -1828,6 +1832,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

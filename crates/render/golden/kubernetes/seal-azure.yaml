@@ -1588,6 +1588,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1634,6 +1636,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1773,7 +1777,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: d01e0505a008b25e2a49f7fb92b1310403ba5f420b80b983e7703d75752ae682
+        vaultyard.dev/configuration-hash: 14f06e80fb7d6fe849c809889136e3d20494b7b2fc2ba9d7f6e95c97748ea500
       labels:
         app.kubernetes.io/component: server
         app.kubernetes.io/instance: vault
@@ -1812,6 +1816,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

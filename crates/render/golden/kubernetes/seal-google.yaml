@@ -1598,6 +1598,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1644,6 +1646,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1783,7 +1787,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: 930fbeec31fb0daea6cef410993fd81dc08ba16e87ddb517849d786363527a91
+        vaultyard.dev/configuration-hash: eda5e564ee9c5b7f2dfd3f204e52252b2d5a2b289885b33c66cfee8a9fc407fe
       labels:
         app.kubernetes.io/component: server
         app.kubernetes.io/instance: vault
@@ -1822,6 +1826,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

@@ -1598,6 +1598,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1644,6 +1646,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1783,7 +1787,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: 83a0a0ecfc65f952b7f158dae7a94fa22141c1598b2d7d74d3e6b038fb6fc65f
+        vaultyard.dev/configuration-hash: e10ecb73f149e4d99c63049ac8c47d075e49b4e94317807e234bc3420565450b
       labels:
         app.kubernetes.io/component: server
         app.kubernetes.io/instance: vault
@@ -1824,6 +1828,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

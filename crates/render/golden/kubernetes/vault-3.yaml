@@ -1582,6 +1582,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1628,6 +1630,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1767,7 +1771,7 @@ spec:
   template:
     metadata:
       annotations:
-        vaultyard.dev/configuration-hash: 39bdd4be21296a72ed6ac956557615abdf99bd8797d44ab865747b681f7f5767
+        vaultyard.dev/configuration-hash: b25891f90a1685cd1594585ffe91db1f3a000c7d98f2b32360b54278461f1a4d
       labels:
         app.kubernetes.io/component: server
         app.kubernetes.io/instance: vault
@@ -1806,6 +1810,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

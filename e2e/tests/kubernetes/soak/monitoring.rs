@@ -8,7 +8,6 @@ use std::process::Command;
 
 use serde_json::json;
 use vaultyard_e2e::Said;
-use vaultyard_e2e::images::part;
 use vaultyard_e2e::kubernetes::{BRIDGE, Container, Kube, Machines};
 use vaultyard_e2e::prometheus::{Collector, Prometheus, begin_root_generation};
 use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
@@ -85,6 +84,7 @@ fn on_node(node: &str, script: &str) -> Said {
 
 #[test]
 fn prometheus_fills_the_dashboard_and_fires_the_right_alerts() {
+    let program = std::env::var_os("VAULTYARD_PROMETHEUS").expect("run `make soak`");
     let _machines = Machines::shared();
     let (cluster, collector) = (Kube::declared(""), Collector::start(BRIDGE.into()));
     let name = cluster.name();
@@ -99,7 +99,7 @@ fn prometheus_fills_the_dashboard_and_fires_the_right_alerts() {
     let render = |kind: &str| {
         cluster.vaultyard(&["render", "--monitoring", kind, "-f", &cluster.document()]).done()
     };
-    let prometheus = Prometheus::start(&part("prometheus/prometheus"), Ipv4Addr::LOCALHOST, render);
+    let prometheus = Prometheus::start(Path::new(&program), Ipv4Addr::LOCALHOST, render);
     let _ = cluster.vaultyard(&["snapshot", "verify", "--restore"]).done();
     let writing = cluster.start_writing();
     prometheus.expect_healthy(name);
