@@ -23,7 +23,7 @@ fn monitor(home: Home, servers: &str) {
     let collector = Collector::start(home.address().into());
     let document = format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\nspec:\n  \
-         servers: {{{servers}}}\n  snapshots: {{interval: 1h}}\n{}",
+         servers: {{{servers}}}\n{}",
         collector.spec()
     );
     let _ = home.write("vaultyard.yaml", &document);
@@ -35,6 +35,7 @@ fn monitor(home: Home, servers: &str) {
     let home = cluster.home();
     let render = |kind: &str| home.run(&["render", "--monitoring", kind]).done();
     let prometheus = Prometheus::start(Path::new("prometheus"), home.address(), render);
+    let _ = home.run(&["snapshot", "take"]).done();
     let _ = home.run(&["snapshot", "verify", "--restore"]).done();
     prometheus.expect_healthy("vault");
 

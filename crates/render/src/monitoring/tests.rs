@@ -201,7 +201,7 @@ fn without_templates(summary: &str) -> String {
         let name = template.trim_start_matches("labels.").split(' ').next().unwrap();
         text + &name.replace("pod", "server").to_uppercase() + rest
     });
-    text.replace("vault/vault", "CLUSTER")
+    text.replace("vault/vault", "CLUSTER").replace("VALUEB", "VALUE")
 }
 
 #[test]

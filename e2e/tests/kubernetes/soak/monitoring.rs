@@ -90,7 +90,7 @@ fn prometheus_fills_the_dashboard_and_fires_the_right_alerts() {
     let name = cluster.name();
     let _volumes = SmallVolumes::create(&cluster);
     cluster.declare(&format!(
-        "  servers: {{storage: {{raft: {{storageClassName: {name}}}}}}}\n  snapshots: {{interval: 1h}}\n  \
+        "  servers: {{storage: {{raft: {{storageClassName: {name}}}}}}}\n  \
          monitoring: {{prometheus: {{}}}}\n{}",
         collector.spec()
     ));
@@ -100,6 +100,7 @@ fn prometheus_fills_the_dashboard_and_fires_the_right_alerts() {
         cluster.vaultyard(&["render", "--monitoring", kind, "-f", &cluster.document()]).done()
     };
     let prometheus = Prometheus::start(Path::new(&program), Ipv4Addr::LOCALHOST, render);
+    let _ = cluster.vaultyard(&["snapshot", "take"]).done();
     let _ = cluster.vaultyard(&["snapshot", "verify", "--restore"]).done();
     let writing = cluster.start_writing();
     prometheus.expect_healthy(name);

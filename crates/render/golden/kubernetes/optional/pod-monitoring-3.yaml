@@ -1520,8 +1520,8 @@ data:
           "targets": [
             {
               "refId": "A",
-              "expr": "sum by (kind, outcome) (rate(vaultyard_proxy_requests_total{namespace=\"vault\",pod=~\"vault-proxy-.+\"}[5m])) > 0",
-              "legendFormat": "{{kind}} {{outcome}}",
+              "expr": "sum by (outcome) (rate(vaultyard_proxy_requests_total{namespace=\"vault\",pod=~\"vault-proxy-.+\"}[5m]))",
+              "legendFormat": "{{outcome}}",
               "instant": false
             }
           ],

@@ -33,10 +33,10 @@ fn has_raft(subject: &Subject<'_>) -> bool {
 fn traffic(subject: &Subject<'_>) -> Vec<Panel> {
     let proxy = |name: &str| subject.proxy(&format!("vaultyard_proxy_{name}"));
     let sum = |name| format!("sum({})", proxy(name));
-    let requests = format!("sum by (kind, outcome) (rate({}[5m])) > 0", proxy("requests_total"));
+    let requests = format!("sum by (outcome) (rate({}[5m]))", proxy("requests_total"));
     let retries = format!("sum by (reason) (rate({}[5m]))", proxy("replays_total"));
     vec![
-        graph("Requests by outcome", "reqps", [(requests, "{{kind}} {{outcome}}")]),
+        graph("Requests by outcome", "reqps", [(requests, "{{outcome}}")]),
         graph(
             "Requests in flight and held",
             "none",
