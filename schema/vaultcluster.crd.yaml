@@ -1364,6 +1364,163 @@ spec:
                               Default: the regional endpoint.
                             type: string
                             pattern: ^https?://[^/]+/?$
+              audit:
+                description: |-
+                  The audit log. Every server writes it to a file on its volume, and Vaultyard forwards the entries to the other devices, so a slow or absent collector delays no request. Changes restart nothing.
+
+                  Default: only the file.
+                type: object
+                properties:
+                  file:
+                    description: |-
+                      The size and retention of the file on each server's volume. Entries wait there while another device fails.
+
+                      Default: 64Mi, and 3 rotated files.
+                    type: object
+                    properties:
+                      maxSize:
+                        description: |-
+                          The size above which the file is rotated. It is checked every 30 seconds.
+
+                          From 1Mi to 16Gi.
+                        type: string
+                        pattern: ^[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?$
+                      retain:
+                        description: How many rotated files are retained.
+                        type: integer
+                        minimum: 1
+                        maximum: 100
+                  stdout:
+                    description: |-
+                      Print entries to the standard output of the container `unsealer`, or of `vaultyard up` in the foreground.
+
+                      Default: none.
+                    type: object
+                  socket:
+                    description: |-
+                      Send entries to a socket, one JSON object per line.
+
+                      Default: none.
+                    type: object
+                    required:
+                    - address
+                    properties:
+                      address:
+                        description: "`tcp://HOST:PORT`, `tls://HOST:PORT`, `udp://HOST:PORT` or, on one machine, a stream socket at `unix:///PATH`."
+                        type: string
+                        pattern: ^((tcp|tls|udp)://[^/]+:[0-9]+|unix:///.*)$
+                      caBundle:
+                        description: |-
+                          The CA certificates (PEM) to trust for `tls://`.
+
+                          Default: the system's CAs.
+                        type: string
+                        pattern: -----BEGIN CERTIFICATE-----
+                  syslog:
+                    description: |-
+                      Send entries to a syslog server.
+
+                      Default: none.
+                    type: object
+                    required:
+                    - address
+                    properties:
+                      address:
+                        description: "`tcp://HOST:PORT`, `tls://HOST:PORT`, `udp://HOST:PORT` or, on one machine, a datagram socket such as `unix:///dev/log`."
+                        type: string
+                        pattern: ^((tcp|tls|udp)://[^/]+:[0-9]+|unix:///.*)$
+                      caBundle:
+                        description: |-
+                          The CA certificates (PEM) to trust for `tls://`.
+
+                          Default: the system's CAs.
+                        type: string
+                        pattern: -----BEGIN CERTIFICATE-----
+                      facility:
+                        description: The facility of the messages. Their severity is `info`.
+                        type: string
+                        enum:
+                        - user
+                        - daemon
+                        - auth
+                        - authpriv
+                        - local0
+                        - local1
+                        - local2
+                        - local3
+                        - local4
+                        - local5
+                        - local6
+                        - local7
+                      tag:
+                        description: |-
+                          The application name in the messages.
+
+                          Default: the cluster's name.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        maxLength: 40
+                  http:
+                    description: |-
+                      Post entries to an HTTP endpoint, in batches.
+
+                      Default: none.
+                    type: object
+                    required:
+                    - url
+                    properties:
+                      url:
+                        description: The URL to which entries are posted. Redirects are not followed.
+                        type: string
+                        pattern: ^https?://[^/@]+(/.*)?$
+                      format:
+                        description: The format of a request's body.
+                        type: string
+                        enum:
+                        - json
+                        - ndjson
+                      headers:
+                        description: |-
+                          Additional headers, such as `Authorization`. Each value is read from a `file` on one machine, or from a `secretKeyRef` on Kubernetes. They require `https://`, except on loopback.
+
+                          Default: none.
+                        type: object
+                        additionalProperties:
+                          description: Where the value of a secret is stored.
+                          type: object
+                          minProperties: 1
+                          maxProperties: 1
+                          properties:
+                            file:
+                              description: >-
+                                A file on the machine that runs the command. On Kubernetes, the cluster cannot
+                                read it to revert drift, to apply a `VaultSettings` object or to send audit
+                                entries.
+                              type: string
+                              pattern: ^/
+                            secretKeyRef:
+                              description: An entry of a Secret in the cluster's namespace.
+                              type: object
+                              required:
+                              - name
+                              - key
+                              properties:
+                                name:
+                                  description: The name of the Secret.
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  maxLength: 253
+                                key:
+                                  description: The key of the entry.
+                                  type: string
+                                  maxLength: 255
+                      caBundle:
+                        description: |-
+                          The CA certificates (PEM) to trust for `https://`.
+
+                          Default: the system's CAs.
+                        type: string
+                        pattern: -----BEGIN CERTIFICATE-----
               certificates:
                 description: The certificate issuers.
                 type: object
@@ -2258,7 +2415,8 @@ spec:
                     file:
                       description: >-
                         A file on the machine that runs the command. On Kubernetes, the cluster cannot
-                        read it to revert drift or to apply a `VaultSettings` object.
+                        read it to revert drift, to apply a `VaultSettings` object or to send audit
+                        entries.
                       type: string
                       pattern: ^/
                     secretKeyRef:

@@ -25,33 +25,28 @@ pub struct DeviceHealth {
     pub since_loss: Option<Duration>,
 }
 
-/// Returns the most severe problem of a server's devices. `stuck` marks a loss of entries.
+/// Returns the problems of a server's devices. `stuck` marks a loss of entries.
 pub fn problem(server: &ServerName, devices: &[DeviceHealth]) -> Option<Waiting> {
+    let has_lost = |it: &DeviceHealth| it.since_loss.is_some_and(|since| since < LOSS_REPORTED);
     let problems = devices.iter().filter_map(|health| {
-        let DeviceHealth { device, error, behind_for, since_loss } = health;
-        let to = format!("spec.audit.{} ({device})", device.kind().as_str());
-        let failure = match error {
-            Some(error) => Some(format!("cannot deliver the audit log of {server} to {to}: {error}")),
-            None => (*behind_for > CATCH_UP)
-                .then(|| format!("{to} accepts the audit log of {server} too slowly to catch up")),
+        let why = match &health.error {
+            Some(error) => error,
+            None if health.behind_for > CATCH_UP => "it accepts entries too slowly to catch up",
+            None if has_lost(health) => "it has missed entries",
+            None => return None,
         };
-        let stuck = since_loss.is_some_and(|since| since < LOSS_REPORTED);
-        let reason = match (failure, stuck) {
-            (None, false) => return None,
-            (None, true) => format!(
-                "audit entries of {server} were deleted in the last hour before {to} received them; raise spec.audit.file.retain to outlast longer outages"
-            ),
-            (Some(failure), true) => format!("{failure}; the oldest undelivered entries were deleted"),
-            (Some(failure), false) => {
-                format!("{failure}; requests are served, and entries wait on the volume until rotation deletes them")
-            }
-        };
-        Some(Waiting { reason, stuck })
+        Some(format!("spec.audit.{} ({}): {why}", health.device.kind().as_str(), health.device))
     });
-    problems.reduce(|one, other| Waiting {
-        reason: format!("{}. Also, {}", one.reason, other.reason),
-        stuck: one.stuck || other.stuck,
-    })
+    let problems = problems.reduce(|one, other| format!("{one}; {other}"))?;
+    let stuck = devices.iter().any(has_lost);
+    let effect = match stuck {
+        true => {
+            "undelivered entries were deleted in the last hour; raise spec.audit.file.retain to outlast longer outages"
+        }
+        false => "requests are served, and entries wait on the volume until rotation deletes them",
+    };
+    let reason = format!("cannot deliver the audit log of {server} to {problems}; {effect}");
+    Some(Waiting { reason, stuck })
 }
 
 /// Returns the plan's lines for the differences.
@@ -109,7 +104,11 @@ mod tests {
             ),
             (report(None, 61, None), "too slowly", false),
             (report(None, 0, Some(3599)), "were deleted in the last hour", true),
-            (report(Some("refused"), 0, Some(0)), "refused; the oldest", true),
+            (
+                report(Some("refused"), 0, Some(0)),
+                "refused; undelivered entries were deleted",
+                true,
+            ),
         ] {
             let (reason, stuck) = reported.unwrap();
             assert!(reason.contains(text) && stuck == lost, "{reason}");

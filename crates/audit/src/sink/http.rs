@@ -57,7 +57,8 @@ impl HttpSink {
             }
         };
         let request = self.client.post(&self.url).header(CONTENT_TYPE, content_type).body(body);
-        let mut response = request.send().await.map_err(|error| chain(&error.without_url()))?;
+        let mut response =
+            request.send().await.map_err(|error| root_cause(&error.without_url()))?;
         // The body is never reported, because it may repeat a header. Reading it lets the connection be reused.
         while let Ok(Some(_)) = response.chunk().await {}
         match response.status() {
@@ -65,4 +66,9 @@ impl HttpSink {
             status => Err(format!("it responded with {status}")),
         }
     }
+}
+
+/// Returns the innermost error. The outer ones only name the layers of the client.
+fn root_cause(error: &dyn std::error::Error) -> String {
+    error.source().map_or_else(|| error.to_string(), root_cause)
 }
