@@ -48,8 +48,8 @@ fn entries_reach_every_device_and_no_request_depends_on_one() {
         token.display()
     );
     declare(cluster.home(), &devices);
-    let plan = cluster.home().run(&["plan"]);
-    assert!(plan.code == Some(3) && plan.stdout.contains("- spec.audit.socket"), "{plan:#?}");
+    let plan = cluster.home().run(&["plan"]).done();
+    assert!(plan.contains("- spec.audit.socket"), "{plan}");
     let _ = cluster.home().run(&["apply", "--yes"]).done();
     journal::write_once(&access, "after-the-change", "plain-value");
     assert!(syslog.wait_for("after-the-change").starts_with("<142>1 20"));
