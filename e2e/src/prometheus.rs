@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-pub use self::collector::Collector;
+pub use self::collector::DiscardingCollector;
 use self::textfile::Textfile;
 use crate::{plain, wait};
 

@@ -9,12 +9,12 @@ use tokio::task::{JoinHandle, JoinSet};
 use crate::journal::runtime;
 
 /// A TCP server that discards what it receives. Dropping it closes all its sockets.
-pub struct Collector {
+pub struct DiscardingCollector {
     address: SocketAddr,
     task: JoinHandle<()>,
 }
 
-impl Collector {
+impl DiscardingCollector {
     /// Listens on a free port of this address.
     #[must_use]
     pub fn start(address: IpAddr) -> Self {
@@ -36,7 +36,7 @@ impl Collector {
     }
 }
 
-impl Drop for Collector {
+impl Drop for DiscardingCollector {
     fn drop(&mut self) {
         self.task.abort();
     }

@@ -4,7 +4,7 @@ mod rules;
 
 use std::path::Path;
 
-use vaultyard_e2e::prometheus::{Collector, Prometheus, begin_root_generation};
+use vaultyard_e2e::prometheus::{DiscardingCollector, Prometheus, begin_root_generation};
 use vaultyard_e2e::{Cluster, Home, SERVERS};
 
 #[test]
@@ -20,7 +20,7 @@ pub(crate) fn prometheus_monitors_vault_too() {
 
 /// `servers` has the fields of `spec.servers`.
 fn monitor(home: Home, servers: &str) {
-    let collector = Collector::start(home.address().into());
+    let collector = DiscardingCollector::start(home.address().into());
     let document = format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\nspec:\n  \
          servers: {{{servers}}}\n{}",

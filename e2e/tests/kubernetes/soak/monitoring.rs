@@ -9,7 +9,7 @@ use std::process::Command;
 use serde_json::json;
 use vaultyard_e2e::Said;
 use vaultyard_e2e::kubernetes::{BRIDGE, Container, Kube, Machines};
-use vaultyard_e2e::prometheus::{Collector, Prometheus, begin_root_generation};
+use vaultyard_e2e::prometheus::{DiscardingCollector, Prometheus, begin_root_generation};
 use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
 
 const NODES: [&str; 3] = ["node-a", "node-b", "node-c"];
@@ -86,7 +86,7 @@ fn on_node(node: &str, script: &str) -> Said {
 fn prometheus_fills_the_dashboard_and_fires_the_right_alerts() {
     let program = std::env::var_os("VAULTYARD_PROMETHEUS").expect("run `make soak`");
     let _machines = Machines::shared();
-    let (cluster, collector) = (Kube::declared(""), Collector::start(BRIDGE.into()));
+    let (cluster, collector) = (Kube::declared(""), DiscardingCollector::start(BRIDGE.into()));
     let name = cluster.name();
     let _volumes = SmallVolumes::create(&cluster);
     cluster.declare(&format!(
