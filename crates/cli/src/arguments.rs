@@ -160,9 +160,16 @@ Examples:
         server: Option<String>,
     },
     /// Print the servers' logs
+    #[command(after_help = "\
+Examples:
+  vaultyard logs vault-1 --follow
+  vaultyard logs --audit --tail 1000 | jq 'select(.error)'")]
     Logs {
         /// The server whose logs to print, for example vault-1 [default: all]
         server: Option<String>,
+        /// Print the audit log: the entries of all servers in order of time, one JSON object per line
+        #[arg(long)]
+        audit: bool,
         /// Stream new log lines until Ctrl-C
         #[arg(long, short)]
         follow: bool,
@@ -266,13 +273,14 @@ On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass
         #[arg(long)]
         recursive: bool,
     },
-    /// Print a systemd unit, Kubernetes manifests, or cloud prerequisites
+    /// Print a systemd unit, Kubernetes manifests, cloud prerequisites, or monitoring files
     #[command(after_help = "\
 Examples:
   vaultyard render -f /etc/vaultyard/vault.yaml
   vaultyard render --prerequisites terraform -f vaultyard.yaml
   vaultyard render --prerequisites terraform --cluster -f pipeline.yaml
   vaultyard render --target kubernetes -f vaultyard.yaml > all.yaml
+  vaultyard render --monitoring rules > vaultyard-rules.yml
 
 With a pipeline file, the Google Cloud prerequisites cover all its environments; --environment selects one.
 
@@ -331,6 +339,15 @@ pub(crate) enum Controller {
     Adopt,
     /// Print the most recent client reads from the server in this pod, and exit
     Reads,
+    /// Print a page of the audit log of the server in this pod, and exit
+    Audit {
+        /// The position at which the page starts
+        #[arg(long)]
+        from: Option<vaultyard_audit::LogPosition>,
+        /// The number of most recent entries to start with, if there is no position
+        #[arg(long)]
+        tail: usize,
+    },
     /// Print the metrics of the server in this pod, and exit
     Metrics,
     /// Store another cluster's snapshot from standard input, and exit
@@ -543,6 +560,9 @@ pub(crate) struct Render {
     /// in /etc/vaultyard/NAME.yaml
     #[arg(long, conflicts_with_all = ["file", "prerequisites", "definition"])]
     pub(crate) template: bool,
+    /// Print a file for Prometheus or Grafana
+    #[arg(long, value_enum, value_name = "KIND", conflicts_with_all = ["template", "prerequisites", "definition", "cluster"])]
+    pub(crate) monitoring: Option<MonitoringFile>,
     #[command(flatten)]
     pub(crate) images: Images,
     /// Print the resources that an administrator must create first: Google Cloud resources and roles, or cluster-scoped
@@ -556,6 +576,17 @@ pub(crate) struct Render {
     /// first. Deleting a CRD deletes all its objects
     #[arg(long, conflicts_with_all = ["file", "prerequisites"], help_heading = KUBERNETES)]
     pub(crate) definition: bool,
+}
+
+/// A file for Prometheus or Grafana.
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum MonitoringFile {
+    /// Alerting rules for Prometheus.
+    Rules,
+    /// A dashboard for Grafana.
+    Dashboard,
+    /// A scrape configuration for Prometheus.
+    Scrape,
 }
 
 /// The tool that creates the prerequisites.

@@ -3,6 +3,7 @@
 //! Each module is named after its command: [`prepare`], [`unsealer`] and [`prover`] run in every server pod, [`proxy`]
 //! in the proxy pods, and [`certificates`], [`cluster`] and [`images`] in the operations namespace.
 
+pub mod audit;
 pub mod autopilot;
 pub mod blocking_error;
 pub mod certificates;
@@ -12,6 +13,7 @@ pub mod declared;
 pub mod delivery;
 pub mod draining;
 pub mod error;
+mod expiry;
 pub mod gauges;
 pub mod holding;
 pub mod holds;

@@ -8,6 +8,7 @@ pub mod channels;
 mod cluster_reconcilers;
 mod ending;
 mod listeners;
+mod scrapes;
 mod server_reconcilers;
 mod target_ports;
 
@@ -31,13 +32,14 @@ use vaultyard_model::status::Phase;
 use vaultyard_model::{ServerName, chain};
 use vaultyard_plan::history::History;
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::metrics::{self, Conditions};
+use vaultyard_runtime::metrics::Conditions;
 use vaultyard_runtime::proxy::RunningProxy;
 
 use self::channels::{Channels, DesiredServers};
 use self::cluster_reconcilers::ClusterReconcilers;
 pub use self::ending::{exec_new_binary, stop};
 use self::listeners::Listeners;
+use self::scrapes::Scrapes;
 use self::target_ports::TargetPorts;
 use super::change::Changer;
 use super::handover::Sockets;
@@ -164,15 +166,22 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
     lasting.spawn(holds::follow(target_ports.paths().clone(), channels.holds.clone()));
     lasting.spawn(answer_names(listeners.dns));
     let mut registry = listeners.registry;
+    registry
+        .sub_registry_with_prefix("vaultyard")
+        .register_collector(Box::new(channels.audit.clone()));
     let conditions = Conditions(channels.status.subscribe());
     registry.sub_registry_with_prefix("vaultyard").register_collector(Box::new(conditions));
-    lasting.spawn(metrics::serve(listeners.metrics, registry));
+    let expiries = Box::new(channels.expiries.clone());
+    registry.sub_registry_with_prefix("vaultyard").register_collector(expiries);
     let (mut servers, mut supervisors) = (BTreeMap::new(), JoinSet::new());
     start_servers(&target_ports, &channels, &mut servers, &mut supervisors);
     let (looks, asked) = Looks::new();
     let members = members(&target_ports, &servers, looks);
     let mut cluster_reconcilers =
         ClusterReconcilers::start(&target_ports, members, &channels, clients)?;
+    let repository = cluster_reconcilers.ports.taking.repository();
+    let scrapes = Scrapes::new(registry, target_ports.paths().clone(), &channels, repository);
+    lasting.spawn(scrapes.serve(listeners.metrics));
     let repairer = Repairer {
         members: cluster_reconcilers.members.subscribe(),
         cluster: channels.cluster.subscribe(),
@@ -341,6 +350,8 @@ impl Assembly {
             self.public.clone(),
             &mut running,
         );
+        server_reconcilers::start_expiry(target_ports, channels, served.clone(), &mut running);
+        let mut loops = server_reconcilers::start_audit(target_ports, channels, &mut running);
         let Running { tasks, stop, report_receivers, .. } = running;
         let reconciler_reports = Reports {
             reconcilers: report_receivers
@@ -380,7 +391,6 @@ impl Assembly {
             self.names.clone(),
             channels.records.clone(),
         );
-        let mut loops = JoinSet::new();
         loops.spawn(watcher.run());
         loops.spawn(prober::probe(target_ports.session.clone(), observed, probed));
         loops.spawn(names);

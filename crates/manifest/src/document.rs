@@ -14,6 +14,7 @@
 //! | `x-vaultyard-one-of` | exactly one of the fields must be set |
 //! | `x-vaultyard-rules` | cross-field rules for the API server: pairs of a CEL expression and a message |
 
+pub(crate) mod audit;
 mod certificates;
 mod dns;
 mod egress;
@@ -119,6 +120,11 @@ pub(crate) struct Spec {
     pub(crate) keys: Keys,
     /// Scheduled snapshots, and where snapshots are stored.
     pub(crate) snapshots: Snapshots,
+    /// The audit log. Every server writes it to a file on its volume, and Vaultyard forwards the entries to the other
+    /// devices, so a slow or absent collector delays no request. Changes restart nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "only the file"))]
+    pub(crate) audit: Option<audit::Audit>,
     /// The certificate issuers.
     pub(crate) certificates: Certificates,
     /// DNS names of the cluster.
@@ -126,8 +132,8 @@ pub(crate) struct Spec {
     /// How clients reach the cluster: Vaultyard's proxy and, on Kubernetes, an Ingress or
     /// Gateway in front of it. On one machine only `proxy` is used.
     pub(crate) ingress: Ingress,
-    /// Monitoring on Kubernetes. Nothing is created by default. On one machine this is ignored;
-    /// `up` shows the address of the metrics.
+    /// Monitoring on Kubernetes. Nothing is created by default. On one machine only `runbookUrl` applies;
+    /// `vaultyard render --monitoring` prints the files for Prometheus and Grafana.
     pub(crate) monitoring: Monitoring,
     /// Settings for all objects and pods on Kubernetes, named as in a pod. Ignored on one
     /// machine.

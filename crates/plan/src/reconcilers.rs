@@ -104,6 +104,17 @@ macro_rules! reconciler_table {
         }, per_cluster: ownership::build;
         /// Renews certificates and makes the servers load them.
         CERTIFICATES = row("certificates", ReportScope::OfEveryServer);
+        /// Reports the certificates and CAs that are about to expire.
+        EXPIRY = Row {
+            trusted: true,
+            quiet: true,
+            condition: Some(Shown {
+                kind: "CertificatesValid",
+                holds: ("Valid", "no certificate or CA is about to expire"),
+                waits: ["Expiring", "Expired"],
+            }),
+            ..row("expiry", ReportScope::OfEveryServer)
+        };
         /// Maintains the publicly trusted certificate, if the document requests one.
         PUBLIC_CERTIFICATE = Row {
             wanted: |cluster| !matches!(cluster.certificates.public, Issuer::PrivateCa(_)),
@@ -191,6 +202,17 @@ macro_rules! reconciler_table {
             }),
             ..row("drift", ReportScope::OfLeader)
         }, per_cluster: drift::build;
+        /// Reports on the delivery of a server's audit log to the devices, if the document has any.
+        AUDIT = Row {
+            trusted: true,
+            quiet: true,
+            condition: Some(Shown {
+                kind: "AuditDelivered",
+                holds: ("Delivered", "every audit device receives the audit log"),
+                waits: ["Failing", "EntriesLost"],
+            }),
+            ..row("audit", ReportScope::OfEveryServer)
+        };
         /// Measures a server's storage, leases and tokens.
         STORAGE = Row { quiet: true, ..row("storage", ReportScope::OfEveryServer) }, per_server: storage_usage::build;
         /// Takes the snapshot before a version change, on Kubernetes.

@@ -3,10 +3,12 @@
 //! Nothing here depends on Kubernetes, the command line or a terminal.
 
 pub mod acme;
+pub mod audit;
 pub mod background;
 pub mod document;
 pub mod edit;
 pub mod error;
+pub mod expiry;
 pub mod failure;
 pub mod faults;
 pub mod http1;

@@ -4,6 +4,7 @@
 
 mod advisories;
 mod attestations;
+mod audit;
 mod bad_input;
 mod bad_versions;
 mod certificates;
@@ -15,6 +16,7 @@ mod deleted_secret;
 mod delivery;
 mod disk;
 mod dns;
+mod expiry;
 mod faithful;
 mod faults;
 mod first_run;
@@ -23,6 +25,7 @@ mod import;
 mod keys;
 mod kills;
 mod misplaced_data;
+mod monitoring;
 mod packages;
 mod plugins;
 mod prerequisites;

@@ -2,10 +2,12 @@
 
 use tokio::sync::watch;
 use vaultyard_api as api;
+use vaultyard_audit::Deliveries;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::status::Status;
 use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::holds::Holds;
+use vaultyard_runtime::expiry::Expiries;
 
 /// Watch channels, each with one writer and any number of subscribers.
 pub struct Channels {
@@ -21,8 +23,12 @@ pub struct Channels {
     pub end: watch::Sender<Option<End>>,
     /// Whether the wait for the first `Ready` has timed out.
     pub overdue: watch::Sender<bool>,
+    /// The progress of audit forwarding.
+    pub(crate) audit: Deliveries,
     /// The seal and the pause.
     pub(crate) holds: watch::Sender<Holds>,
+    /// The expiry of every certificate, for the metrics.
+    pub(crate) expiries: Expiries,
     /// The declared cluster.
     pub(crate) cluster: watch::Sender<Cluster>,
     /// The number of times a document was applied.
@@ -60,7 +66,9 @@ impl Channels {
             published: watch::Sender::new(Vec::new()),
             end: watch::Sender::new(None),
             overdue: watch::Sender::new(false),
+            audit: Deliveries::default(),
             holds: watch::Sender::new(holds),
+            expiries: Expiries::default(),
             cluster: watch::Sender::new(cluster),
             generation: watch::Sender::new(1),
             without_snapshot: watch::Sender::new(None),
