@@ -80,7 +80,7 @@ pub(crate) fn pods_export_the_expiry_of_every_certificate(cluster: &Kube) {
     let _ = cluster.wait_for("valid", |status| status.holds("CertificatesValid") == Some(true));
     let (server, proxy) = (cluster.server(0), cluster.pods_of(cluster.name(), "proxy").remove(0));
     let authorities = ["ca", "servers-ca", "clients-ca", "forwarding-ca"];
-    let of_server = [&authorities[..], &["vaultyard", "administrator", &server]].concat();
+    let of_server = [&authorities[..], &["vaultyard", "vaultyard-administrator", &server]].concat();
     for (pod, names) in
         [(&server, of_server), (&proxy, vec!["proxy", "proxy-to-unsealer", "proxy-to-server"])]
     {

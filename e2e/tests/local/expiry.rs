@@ -50,7 +50,7 @@ fn a_supplied_ca_and_certificate_that_expire_in_two_days_are_reported() {
         ("vault-0", false),
         ("proxy", false),
         ("vaultyard", false),
-        ("administrator", false),
+        ("vaultyard-administrator", false),
     ] {
         assert_eq!(
             (hours_until("expiry", name), hours_until("warning", name) < 0),
