@@ -1586,6 +1586,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1632,6 +1634,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1810,6 +1814,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

@@ -1582,6 +1582,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1628,6 +1630,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1806,6 +1810,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

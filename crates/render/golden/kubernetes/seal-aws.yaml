@@ -1603,6 +1603,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1649,6 +1651,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1828,6 +1832,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

@@ -1598,6 +1598,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -1644,6 +1646,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
@@ -1824,6 +1828,9 @@ spec:
           protocol: TCP
         - containerPort: 8201
           name: cluster
+          protocol: TCP
+        - containerPort: 8205
+          name: forwarding
           protocol: TCP
         readinessProbe:
           failureThreshold: 2

@@ -413,6 +413,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -469,6 +471,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:

@@ -480,6 +480,8 @@ spec:
       protocol: TCP
     - port: 8203
       protocol: TCP
+    - port: 8205
+      protocol: TCP
   - from:
     - namespaceSelector:
         matchLabels:
@@ -537,6 +539,8 @@ spec:
     - port: 8200
       protocol: TCP
     - port: 8203
+      protocol: TCP
+    - port: 8205
       protocol: TCP
     to:
     - podSelector:
