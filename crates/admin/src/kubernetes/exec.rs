@@ -36,6 +36,7 @@ pub async fn run(
     }
     let why = ran.complaint.trim();
     let why = why.strip_prefix("Error: ").unwrap_or(why);
+    let why = if why.is_empty() { "the command in its pod was interrupted" } else { why };
     Err(Failure::text(Kind::Failed, format!("{server}: {why}")))
 }
 
