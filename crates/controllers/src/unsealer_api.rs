@@ -24,8 +24,8 @@ use vaultyard_runtime::expiry::Expiries;
 use vaultyard_runtime::identities;
 use vaultyard_runtime::metrics::server::{ServerSample, volume_bytes};
 use vaultyard_runtime::metrics::snapshots::SnapshotTimes;
-use vaultyard_target_kubernetes::pod::Paths;
 use vaultyard_target_kubernetes::Api;
+use vaultyard_target_kubernetes::pod::Paths;
 
 use super::audit::PodAudit;
 use super::blocking_error::BlockingError;

@@ -12,7 +12,7 @@ use vaultyard_durable as durable;
 
 use crate::state::paths::{Paths, ServerFolder};
 
-const RECORD: &str = "last-recovery";
+pub(crate) const RECORD: &str = "last-recovery";
 const MARK: &str = ".vaultyard-recovery";
 
 /// Records a recovery. Every server must be the survivor or empty.

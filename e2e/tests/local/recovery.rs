@@ -120,6 +120,12 @@ fn quorum_is_recovered_after_a_restart_with_lost_disks() {
     cluster.wait_until_said("the servers keep running");
     let _ = cluster.home().run(&["recover", "--yes", "vault"]).done();
     let _ = with_token(&cluster, "bao kv get secret/kept").done();
+
+    // Neither a recovery nor a pause leaves a file that would block the next cluster.
+    let _ = cluster.home().run(&["pause", "--yes"]).done();
+    let home = cluster.stop();
+    let _ = home.run(&["destroy", "--yes", "vault"]).done();
+    assert!(!home.state().exists());
 }
 
 #[test]

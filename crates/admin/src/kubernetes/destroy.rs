@@ -94,7 +94,7 @@ fn warning(names: &Names, options: DestroyOptions, store: &Store) -> String {
             "The servers' volumes, the unseal keys and the certificate authority are kept: `up` uses them again."
         }
         (true, false) => {
-            "The servers' volumes are deleted too. The unseal keys are kept but become useless: `up` cannot create a new cluster until `destroy --keys` has removed them."
+            "The servers' volumes are deleted too, with any snapshots on them. The unseal keys are kept: `up` then waits for a snapshot to be restored, unless `destroy --keys` has removed them."
         }
         (false, true) => {
             "The unseal keys are deleted too; without them the kept volumes cannot be unsealed."

@@ -192,7 +192,9 @@ async fn look(
 
 /// Returns the report for an unknown rollout state. It counts as stuck if the objects cannot be reconciled.
 fn not_known(context: &Context) -> Report {
-    let reason = "it is not known yet which servers are up to date".to_owned();
-    let waiting = Some(Waiting { reason, stuck: context.blocking_error.get().is_some() });
+    let error = context.blocking_error.get();
+    let stuck = error.is_some();
+    let reason = error.unwrap_or("it is not known yet which servers are up to date".to_owned());
+    let waiting = Some(Waiting { reason, stuck });
     Report { waiting, begun: true, ..Report::default() }
 }

@@ -511,6 +511,17 @@ fn an_auto_unseal_server_joins_only_when_the_keys_are_stored() {
 }
 
 #[test]
+fn a_follower_that_cannot_be_replaced_joins_however_long_it_has_waited() {
+    let mut waited = half_joined(Own::Uninitialised, 0, 600);
+    waited.leader = Some(Some("https://leader:8200".to_owned()));
+    let join = Decision::Do(Step::Join { leader: "https://leader:8200".to_owned() });
+    waited.membership.as_mut().unwrap().as_mut().unwrap().keys_verified_elsewhere = false;
+    assert_eq!(decide(&waited), join);
+    waited.membership = Some(Err("permission denied".to_owned()));
+    assert_eq!(decide(&waited), join);
+}
+
+#[test]
 fn the_first_server_joins_after_data_loss_however_long_ago_that_was() {
     let mut joins = half_joined(Own::Uninitialised, 0, 90);
     joins.server = ClusterName::new("vault").unwrap().server(0);

@@ -52,7 +52,11 @@ fn joins(seen: &UnsealFacts, keys: &Generation) -> Decided {
         return Err(hold(Stuck::DataLost(keys.clone())));
     }
     if !seen.server.initialises() && waits_too_long(seen) && may_have_joined_long_ago(seen) {
-        return foreign::half_joined(seen, Waiting::ToJoin);
+        // It may only have lacked a leader, as before a restore. Unless it can be replaced, it keeps trying to join.
+        match foreign::half_joined(seen, Waiting::ToJoin) {
+            Err(Decision::Hold(_)) => {}
+            decided => return decided,
+        }
     }
     join(seen)
 }
