@@ -70,6 +70,6 @@ impl PodInventory {
             _ => None,
         };
         cluster.seal = cluster.seal.zip(folder).map(|(seal, folder)| seal.with_files_in(&folder));
-        expiry::supplied(&cluster).into_iter().chain(expiry::bundle(&cluster)).collect()
+        expiry::supplied(&cluster).into_iter().chain(expiry::bundles(&cluster)).collect()
     }
 }

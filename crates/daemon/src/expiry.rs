@@ -54,7 +54,7 @@ impl LocalInventory {
         let leaves = leaves.filter_map(|(name, folder)| {
             expiry::file(name, Replacement::Automatic, &folder.join("tls.crt"))
         });
-        let supplied = expiry::supplied(&cluster).into_iter().chain(expiry::bundle(&cluster));
+        let supplied = expiry::supplied(&cluster).into_iter().chain(expiry::bundles(&cluster));
         authorities.chain(servers).chain(leaves).chain(supplied).collect()
     }
 }

@@ -3,6 +3,7 @@
 
 use std::fs::File;
 use std::io::{self, Read};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use crate::{absent, remove};
@@ -39,6 +40,17 @@ pub fn set_aside(path: &Path, limit: Limit) -> io::Result<bool> {
     }
     if limit.keep == 0 { remove(path) } else { std::fs::rename(path, beside(path, 1)) }?;
     Ok(true)
+}
+
+/// Returns whether the process still writes to this file although it was deleted, or renamed as logrotate does.
+pub fn is_detached(path: &Path, writer: u32) -> bool {
+    let inode = |path: &Path| std::fs::metadata(path).ok().map(|file| file.ino());
+    let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+    let is_named =
+        |link: PathBuf| link.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(name));
+    let open = std::fs::read_dir(format!("/proc/{writer}/fd")).into_iter().flatten().flatten();
+    let logs = open.map(|it| it.path()).filter(|it| it.read_link().is_ok_and(is_named));
+    logs.filter_map(|it| inode(&it)).any(|written| Some(written) != inode(path))
 }
 
 /// Returns a reader over the last rotated file followed by the current one, which may be nearly empty.
@@ -90,6 +102,23 @@ mod tests {
         fs::write(&path, "eeee").unwrap();
         assert!(set_aside(&path, Limit { keep: 1, ..LIMIT }).unwrap());
         assert!(kept(1).unwrap() == "eeee" && kept(2).is_err() && kept(3).is_err());
+    }
+
+    #[test]
+    fn a_writer_is_detached_from_a_renamed_or_deleted_file_until_it_reopens_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, own) = (folder.path().join("detached.log"), std::process::id());
+        let renamed = folder.path().join("detached.log-20270101");
+        let writer = File::create(&path).unwrap();
+        assert!(!is_detached(&path, own));
+        fs::rename(&path, &renamed).unwrap();
+        fs::write(&path, "").unwrap();
+        assert!(is_detached(&path, own));
+        drop(writer);
+        let _writer = File::create(&path).unwrap();
+        assert!(!is_detached(&path, own));
+        fs::remove_file(&path).unwrap();
+        assert!(is_detached(&path, own));
     }
 
     #[test]

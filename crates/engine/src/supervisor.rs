@@ -21,8 +21,9 @@ use vaultyard_plan::restart;
 
 /// The grace period before SIGKILL. A server sleeps for up to 10 s after stepping down, and a hung one never exits.
 const GRACE: Duration = Duration::from_secs(30);
-/// The interval between checks of the audit file's size.
-const AUDIT_CHECK: Duration = Duration::from_secs(30);
+/// The time to the first check of the audit file, which may send SIGHUP, and the interval between later ones.
+const FIRST_AUDIT_CHECK: Duration = Duration::from_secs(30);
+const AUDIT_CHECK: Duration = Duration::from_secs(5);
 /// The interval between checks for free space on a full disk.
 const ROOM_CHECK: Duration = Duration::from_secs(1);
 
@@ -163,7 +164,7 @@ impl Supervisor {
         info!(server = %self.server, pid, "server started");
         self.process.send_replace(ProcessSeen::Running { pid, since });
         let started = Instant::now();
-        let mut audit_check = interval_at(started + AUDIT_CHECK, AUDIT_CHECK);
+        let mut audit_check = interval_at(started + FIRST_AUDIT_CHECK, AUDIT_CHECK);
         loop {
             tokio::select! {
                 exit = running.wait() => {

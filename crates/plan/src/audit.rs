@@ -41,7 +41,7 @@ pub fn problem(server: &ServerName, devices: &[DeviceHealth]) -> Option<Waiting>
     let stuck = devices.iter().any(has_lost);
     let effect = match stuck {
         true => {
-            "undelivered entries were deleted in the last hour; raise spec.audit.file.retain to outlast longer outages"
+            "undelivered entries were deleted in the last hour; if rotation deleted them, raise spec.audit.file.retain"
         }
         false => "requests are served, and entries wait on the volume until rotation deletes them",
     };

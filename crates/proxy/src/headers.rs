@@ -1,6 +1,6 @@
 //! Header rewriting for requests and responses. No I/O.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use http::{Uri, Version};
@@ -108,8 +108,10 @@ pub(crate) fn client_of(headers: &HeaderMap, peer: IpAddr, trusted: &[Network]) 
             if !trusts(client) {
                 return client;
             }
-            match entry.trim().parse() {
-                Ok(address) => client = address,
+            // Some load balancers append the client's port.
+            let entry = entry.trim();
+            match entry.parse().or_else(|_| entry.parse().map(|it: SocketAddr| it.ip())) {
+                Ok(address) => client = address.to_canonical(),
                 Err(_) => return client,
             }
         }
@@ -306,6 +308,8 @@ mod tests {
             ("9.9.9.9", &["1.1.1.1"][..], "9.9.9.9"),
             ("10.0.0.1", &["1.1.1.1"][..], "1.1.1.1"),
             ("10.0.0.1", &["6.6.6.6, 1.1.1.1, 10.0.0.2"][..], "1.1.1.1"),
+            ("10.0.0.1", &["1.1.1.1:5555, ::ffff:10.0.0.2"][..], "1.1.1.1"),
+            ("10.0.0.1", &["[2001:db8::2]:443"][..], "2001:db8::2"),
             ("10.0.0.1", &["6.6.6.6", "1.1.1.1"][..], "1.1.1.1"),
             ("10.0.0.1", &["6.6.6.6, unknown, 10.0.0.2"][..], "10.0.0.2"),
         ];

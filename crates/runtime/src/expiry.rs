@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 pub use vaultyard_certificates::expiry::{Expiry, Replacement, warning};
 use vaultyard_model::Cluster;
-use vaultyard_model::cluster::{Encryption, Existing, Seal};
+use vaultyard_model::cluster::{AuditDevice, AuditKind, Encryption, Existing, Seal};
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler};
 use vaultyard_plan::reconcilers::EXPIRY;
 
@@ -66,9 +66,21 @@ pub fn file(name: &str, replacement: Replacement, path: &Path) -> Option<Expiry>
 }
 
 /// Returns the CAs whose text is in the document.
-pub fn bundle(cluster: &Cluster) -> Option<Expiry> {
-    let pem = cluster.certificates.ca_bundle.as_ref()?.as_str().as_bytes();
-    Expiry::from_pem("spec.certificates.caBundle", Replacement::Supplied, pem)
+pub fn bundles(cluster: &Cluster) -> Vec<Expiry> {
+    let devices = AuditKind::ALL.into_iter().filter_map(|kind| {
+        let bundle = match cluster.audit.device(kind)? {
+            AuditDevice::Stdout => &None,
+            AuditDevice::Socket(socket) | AuditDevice::Syslog { socket, .. } => &socket.ca_bundle,
+            AuditDevice::Http(http) => &http.ca_bundle,
+        };
+        Some((format!("spec.audit.{}.caBundle", kind.as_str()), bundle))
+    });
+    let all =
+        devices.chain([("spec.certificates.caBundle".to_owned(), &cluster.certificates.ca_bundle)]);
+    all.filter_map(|(name, bundle)| {
+        Expiry::from_pem(&name, Replacement::Supplied, bundle.as_ref()?.as_str().as_bytes())
+    })
+    .collect()
 }
 
 /// Reads the certificate files that the document refers to. Each is named after its field.

@@ -341,7 +341,11 @@ impl Launcher for LocalLauncher {
         running: &dyn Running,
     ) -> Result<bool, HostError> {
         let (folder, limit) = (self.paths.server(server), self.audit_limit());
-        let aside = blocking(move || growing::set_aside(&folder.audit(), limit))
+        let (file, pid) = (folder.audit(), running.pid());
+        let rotate = move || {
+            growing::set_aside(&file, limit).map(|it| it || growing::is_detached(&file, pid))
+        };
+        let aside = blocking(rotate)
             .await
             .map_err(|why| HostError { what: format!("rotate the audit file of {server}"), why })?;
         if aside {

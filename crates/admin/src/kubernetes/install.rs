@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 pub use vaultyard_controllers::declared::MANAGER;
 use vaultyard_manifest::KIND;
-use vaultyard_model::{Cluster, chain};
+use vaultyard_model::Cluster;
 use vaultyard_render::kubernetes::labels::{MANAGED_BY, VAULTYARD};
 use vaultyard_render::kubernetes::names::DEFINITION;
 use vaultyard_render::kubernetes::{Names, Object, Release, installation};
@@ -22,10 +22,6 @@ use crate::kubernetes::{exact_spec, prerequisites, recreate};
 
 /// How long the API server may take to establish a new CRD.
 const DEFINITION_LASTS: Duration = Duration::from_secs(30);
-/// How long the API server may still enforce the previous version of an admission policy, and reject the objects that
-/// the new one allows. It reloads policies once per second.
-const POLICY_RELOAD: Duration = Duration::from_secs(10);
-const POLICY: &str = "ValidatingAdmissionPolicy";
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// The CRD was not established in time.
@@ -77,28 +73,17 @@ pub async fn apply(
     progress: &Progress,
 ) -> Result<(), Failure> {
     let (mut created, mut changed) = (0, 0);
-    let (mut defines, mut policy_reloaded) = (false, Instant::now());
+    let mut defines = false;
     for object in objects {
         let reference = Reference::try_from(object).map_err(failed)?;
         progress.waiting(format!("applying {reference}"));
         let options = Options { dry_run: false, ..dry_run(object, cluster, takeover) };
-        let applied = loop {
-            if object.kind == KIND {
-                defined(api).await?;
-                break exact_spec::apply(api, &reference, &object.body, options).await?;
-            }
-            match api.apply(&reference, &object.body, options).await {
-                Err(error)
-                    if Instant::now() < policy_reloaded && chain(&error).contains(POLICY) =>
-                {
-                    sleep(PAUSE).await
-                }
-                applied => break applied.map_err(failed)?,
-            }
+        let applied = if object.kind == KIND {
+            defined(api).await?;
+            exact_spec::apply(api, &reference, &object.body, options).await?
+        } else {
+            api.apply(&reference, &object.body, options).await.map_err(failed)?
         };
-        if object.kind == POLICY && matches!(applied, Applied::Changed(_)) {
-            policy_reloaded = Instant::now() + POLICY_RELOAD;
-        }
         match applied {
             Applied::Created => {
                 defines |= object.name == DEFINITION;

@@ -1,7 +1,7 @@
 //! Posts entries to an HTTP endpoint.
 
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
-use reqwest::{Certificate, Client, redirect};
+use reqwest::{Certificate, Client, StatusCode, redirect};
 use vaultyard_model::chain;
 use vaultyard_model::cluster::{AuditHttp, BatchFormat};
 
@@ -48,7 +48,23 @@ impl HttpSink {
         })
     }
 
+    /// Sends a batch. If the endpoint finds it too large, sends it in halves, and a single entry as an excerpt.
     pub(super) async fn send(&self, entries: &[AuditEntry]) -> Result<(), String> {
+        let status = match (self.post(entries).await?, entries) {
+            (StatusCode::PAYLOAD_TOO_LARGE, [AuditEntry { text, .. }]) => {
+                self.post(&[AuditEntry::excerpt(text.as_bytes(), text.len() as u64)]).await?
+            }
+            (StatusCode::PAYLOAD_TOO_LARGE, [_, _, ..]) => {
+                let (first, second) = entries.split_at(entries.len() / 2);
+                Box::pin(self.send(first)).await?;
+                return Box::pin(self.send(second)).await;
+            }
+            (status, _) => status,
+        };
+        status.is_success().then_some(()).ok_or_else(|| format!("it responded with {status}"))
+    }
+
+    async fn post(&self, entries: &[AuditEntry]) -> Result<StatusCode, String> {
         let (content_type, body) = match self.format {
             BatchFormat::Ndjson => ("application/x-ndjson", lines(entries)),
             BatchFormat::Json => {
@@ -61,10 +77,7 @@ impl HttpSink {
             request.send().await.map_err(|error| root_cause(&error.without_url()))?;
         // The body is never reported, because it may repeat a header. Reading it lets the connection be reused.
         while let Ok(Some(_)) = response.chunk().await {}
-        match response.status() {
-            status if status.is_success() => Ok(()),
-            status => Err(format!("it responded with {status}")),
-        }
+        Ok(response.status())
     }
 }
 

@@ -163,6 +163,16 @@ async fn a_post_has_the_headers_and_needs_a_successful_status() {
     let ndjson = send(device(BatchFormat::Ndjson, "t"), &["{}", "{}"]);
     let (sent, _) = tokio::join!(ndjson, respond("\r\n\r\n{}\n{}\n", "307 Temporary Redirect"));
     assert_eq!(sent.unwrap_err(), "it responded with 307 Temporary Redirect");
+    let too_large = async {
+        let refusal = "413 Content Too Large\r\nconnection: close";
+        respond("[{},{\"a\":1}]", refusal).await;
+        respond("[{}]", "200 OK\r\nconnection: close").await;
+        respond("[{\"a\":1}]", refusal).await;
+        respond("}]", "200 OK").await
+    };
+    let split = send(device(BatchFormat::Json, "t"), &["{}", r#"{"a":1}"#]);
+    let (sent, last) = tokio::join!(split, too_large);
+    assert!(sent.is_ok() && last.contains(r#""type":"excerpt""#), "{sent:?} {last}");
     let two_lines = send(device(BatchFormat::Json, "t\r\nHost: other"), &["{}"]).await;
     assert_eq!(
         two_lines.unwrap_err(),

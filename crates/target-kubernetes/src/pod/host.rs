@@ -30,8 +30,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const GRACE: Duration = Duration::from_secs(30);
 /// How long a killed process may take to exit.
 const KILLED: Duration = Duration::from_secs(10);
-/// How often the audit file's size is checked.
-const AUDIT_CHECK: Duration = Duration::from_secs(30);
+/// How often the audit file is checked.
+const AUDIT_CHECK: Duration = Duration::from_secs(5);
 /// The description of a data removal in errors.
 const REMOVE: &str = "remove the data of";
 /// How long after its start a process gets no SIGHUP, which would kill it before it has installed a handler.
@@ -138,11 +138,11 @@ impl PodHost {
     /// Rotates the audit file if it is too large, and signals the server to reopen it. Returns whether it did.
     async fn set_audit_aside(&self, limit: Limit) -> Result<bool, HostError> {
         // A server that is down or has just started cannot be signalled.
-        if self.held().is_none_or(|held| held.since.elapsed() < YOUNG) {
-            return Ok(false);
-        }
+        let held = self.held().filter(|held| held.since.elapsed() >= YOUNG);
+        let Some(pid) = held.and(self.process().pid()) else { return Ok(false) };
         let aside = self.with_files("rotate the audit file of", move |paths| {
-            growing::set_aside(&paths.audit(), limit)
+            Ok(growing::set_aside(&paths.audit(), limit)?
+                || growing::is_detached(&paths.audit(), pid))
         });
         if !aside.await? {
             return Ok(false);

@@ -19,6 +19,8 @@ use crate::kubernetes::check::observe;
 
 /// The path of a StatefulSet's volume claim templates.
 const VOLUMES: &str = ".spec.volumeClaimTemplates";
+/// How the API server names our policy. It reports a denial as `Invalid` unless the validation sets another reason.
+const OUR_POLICY: &str = "ValidatingAdmissionPolicy 'vaultyard-";
 const RECREATED: &str = "recreated without restarting its pods";
 
 /// Returns the change for every object, or `None` for one that is up to date.
@@ -69,12 +71,19 @@ async fn one(
         Err(error) => error,
     };
     let ApplyError::Api(ApiError { reason, .. }) = &error else { return Err(failed(error)) };
+    // Our admission policy allows only the current state until the policy is updated too. Also, a user who may grant
+    // the controller its permissions need not have them.
+    let is_premature = match reason {
+        Reason::Forbidden { refused, .. } => {
+            matches!(refused, Refused::Admission | Refused::Rights)
+        }
+        Reason::Invalid { .. } => reason.to_string().contains(OUR_POLICY),
+        _ => false,
+    };
     match reason {
         Reason::NoNamespace { .. } => Ok(Some(change(Action::Create))),
         Reason::UnknownKind { .. } if object.kind == KIND => Ok(Some(change(Action::Create))),
-        // Our admission policy allows only the current state until the policy is updated too. Also, a user who may
-        // grant the controller its permissions need not have them.
-        Reason::Forbidden { refused: Refused::Admission | Refused::Rights, .. } => {
+        _ if is_premature => {
             let compared = api.compare(&reference, body).await.map_err(failed)?;
             Ok(match compared {
                 Some(none) if none.is_empty() => None,

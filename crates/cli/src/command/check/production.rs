@@ -68,7 +68,7 @@ fn expiring(cluster: &Cluster, target: Target, status: Option<&Status>) -> Optio
     }
     // On Kubernetes, a path names an entry of a Secret and not a file of this machine.
     let mut all = if target == Target::Local { expiry::supplied(cluster) } else { Vec::new() };
-    all.extend(expiry::bundle(cluster));
+    all.extend(expiry::bundles(cluster));
     expiry::warning(&all, SystemClock.now()).map(|waiting| waiting.reason)
 }
 
