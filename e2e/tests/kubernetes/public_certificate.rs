@@ -120,15 +120,23 @@ fn write_theirs(cluster: &Kube, name: &str) {
 #[test]
 fn an_externally_renewed_certificate_is_served() {
     let _machines = Machines::shared();
-    let secret = "{existing: {secretName: theirs}}";
-    let cluster = Kube::declared(&format!(
-        "{SINGLE}  certificates: {{public: {secret}}}\n  dns: {{zone: example.test}}\n"
-    ));
+    let spec = |secret: &str| {
+        let public = format!("{{existing: {{secretName: {secret}}}}}");
+        format!("{SINGLE}  certificates: {{public: {public}}}\n  dns: {{zone: example.test}}\n")
+    };
+    let cluster = Kube::declared(&spec("theirs"));
     cluster.make_namespaces();
     write_theirs(&cluster, "theirs");
     let up = cluster.up(&[]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     let _ = cluster.wait_for("served", |status| status.holds("PublicCertificate") == Some(true));
+
+    // The admission policy allows only the current Secret, so it denies the dry run of this change.
+    write_theirs(&cluster, "other");
+    cluster.declare(&spec("other"));
+    let _ = cluster.apply(&[]).done();
+    let proxy = cluster.object(&["deployment", &format!("{}-proxy", cluster.name())]).unwrap();
+    assert!(proxy.to_string().contains(r#""secretName":"other""#), "{proxy:#}");
 }
 
 /// Forwards the HTTP-01 port to the proxies until the test exits, like an ingress controller without a certificate.

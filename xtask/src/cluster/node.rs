@@ -116,13 +116,27 @@ fn is_ready(node: &serde_json::Value) -> bool {
         .any(|condition| condition["status"] == "True")
 }
 
-/// Waits until all nodes are Ready.
+/// Waits until all nodes are Ready and accept pods.
 pub(super) fn await_all(layout: &Layout, programs: &Programs) -> Result<(), String> {
     let logs = layout.log("kubelet:NODE");
     until(Duration::from_secs(90), "all nodes to be Ready", || {
         ready(layout, programs).map(|ready| ready.len() == layout.cluster.nodes.len())
     })
-    .map_err(|reason| format!("{reason}\nlogs: {}", logs.display()))
+    .map_err(|reason| format!("{reason}\nlogs: {}", logs.display()))?;
+    require_resources(layout, programs)
+}
+
+/// Fails if a kubelet reports a lack of disk space or memory, because no pod is scheduled on its node then.
+fn require_resources(layout: &Layout, programs: &Programs) -> Result<(), String> {
+    let mut get = control_plane::kubectl(layout, programs);
+    let true_conditions = r#"jsonpath={.items[*].status.conditions[?(@.status=="True")].type}"#;
+    let output = shell::output(get.args(["get", "nodes", "-o", true_conditions]))?;
+    match String::from_utf8_lossy(&output).split_whitespace().find(|it| it.ends_with("Pressure")) {
+        Some(condition) => Err(format!(
+            "cannot schedule pods: the nodes report {condition}\nFree disk space or memory on this machine."
+        )),
+        None => Ok(()),
+    }
 }
 
 #[cfg(test)]
