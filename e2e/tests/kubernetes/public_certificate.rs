@@ -134,7 +134,7 @@ fn an_externally_renewed_certificate_is_served() {
     // The admission policy allows only the current Secret, so it denies the dry run of this change.
     write_theirs(&cluster, "other");
     cluster.declare(&spec("other"));
-    let _ = cluster.apply(&[]).done();
+    let _ = cluster.apply(&["--yes"]).done();
     let proxy = cluster.object(&["deployment", &format!("{}-proxy", cluster.name())]).unwrap();
     assert!(proxy.to_string().contains(r#""secretName":"other""#), "{proxy:#}");
 }
