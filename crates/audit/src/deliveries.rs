@@ -35,6 +35,21 @@ pub(crate) struct DeviceProgress {
     pub(crate) gaps: u64,
 }
 
+impl DeviceProgress {
+    /// Returns the progress of a device to which nothing has been sent yet.
+    pub(crate) fn new(device: AuditDevice) -> Self {
+        Self {
+            device,
+            error: None,
+            caught_up: Instant::now(),
+            last_gap: None,
+            pending_bytes: 0,
+            delivered: 0,
+            gaps: 0,
+        }
+    }
+}
+
 /// The progress of each server and device. As a collector, it exports the metrics `audit_*`.
 #[derive(Debug, Clone, Default)]
 pub struct Deliveries(pub(crate) watch::Sender<BTreeMap<(ServerName, AuditKind), DeviceProgress>>);
@@ -129,15 +144,7 @@ mod tests {
 
     #[test]
     fn the_manual_lists_every_metric() {
-        let progress = DeviceProgress {
-            device: AuditDevice::Stdout,
-            error: None,
-            caught_up: Instant::now(),
-            last_gap: None,
-            pending_bytes: 0,
-            delivered: 0,
-            gaps: 0,
-        };
+        let progress = DeviceProgress::new(AuditDevice::Stdout);
         let key = (sample::cluster(1).name.server(0), progress.device.kind());
         let mut registry = Registry::with_prefix("vaultyard");
         registry

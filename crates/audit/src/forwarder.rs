@@ -94,15 +94,7 @@ impl<'a> DeviceLoop<'a> {
         // Without a readable position, everything is sent again.
         let position =
             std::fs::read_to_string(&position_file).ok().and_then(|text| text.parse().ok());
-        let progress = DeviceProgress {
-            device: device.clone(),
-            error: None,
-            caught_up: Instant::now(),
-            last_gap: None,
-            pending_bytes: 0,
-            delivered: 0,
-            gaps: 0,
-        };
+        let progress = DeviceProgress::new(device.clone());
         Self { forwarder, progress, sink: None, position, position_file, backoff: POLL_INTERVAL }
     }
 
