@@ -180,7 +180,6 @@ spec:
                       - type
                       - name
                       - version
-                      - sha256sum
                       properties:
                         type:
                           description: The plugin type.
@@ -199,7 +198,10 @@ spec:
                           type: string
                           pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+([-+].+)?$
                         sha256sum:
-                          description: The checksum of the plugin binary, not of its image.
+                          description: |-
+                            The checksum of the plugin binary, not of its image. Required unless `image` has a digest.
+
+                            Default: none.
                           type: string
                           pattern: ^[0-9a-fA-F]{64}$
                         image:
@@ -220,7 +222,7 @@ spec:
                           description: |-
                             The name of the binary in the image.
 
-                            Default: the file that matches sha256sum.
+                            Default: the file that matches sha256sum, or else the entrypoint.
                           type: string
                           maxLength: 255
                         plainHttp:
@@ -1912,6 +1914,20 @@ spec:
                     x-kubernetes-validations:
                     - rule: "!has(self.proxyProtocol) || !self.proxyProtocol || has(self.trustedProxies) && size(self.trustedProxies) > 0"
                       message: "proxyProtocol requires trustedProxies: otherwise every connection is refused"
+                  listenAddress:
+                    description: |-
+                      The address at which the proxy serves other machines, as `IP` (port 8200) or `IP:PORT`. The proxy also keeps its loopback address. `http-01` challenges are served on the same IP address.
+
+                      Default: loopback only.
+                    type: string
+                    pattern: ^[\]\[0-9a-fA-F.:]+$
+                  advertiseAddress:
+                    description: |-
+                      The IP address at which other machines reach `listenAddress`. It is published in the DNS record of `spec.dns.host`, and added to the proxy's certificate from the private CA.
+
+                      Default: the IP address of listenAddress.
+                    type: string
+                    pattern: ^[\]\[0-9a-fA-F.:]+$
                   className:
                     description: |-
                       The class of an Ingress in front of the proxy, for `spec.dns.host`.

@@ -98,6 +98,21 @@ pub fn asked_for(refusal: &Said, registry: &Registry, program: &str, more: &str)
     format!("{{{entry}, plainHttp: true, {more}}}")
 }
 
+/// Replaces the checksum in an entry from [`asked_for`] with the digest of its image.
+///
+/// # Panics
+/// If skopeo cannot read the image.
+#[must_use]
+pub fn pinned_by_digest(entry: &str, registry: &Registry, program: &str) -> String {
+    let image = format!("{}/{program}", registry.address);
+    let mut inspect = Command::new("skopeo");
+    inspect.args(["inspect", "--tls-verify=false", "--format", "{{.Digest}}", "--creds"]);
+    inspect.args([format!("{USER}:{PASSWORD}"), format!("docker://{image}:v1.0.0")]);
+    let digest = Said::from_command(&mut inspect).done();
+    let entry = entry.replace(&image, &format!("{image}@{}", digest.trim()));
+    entry.replace(&format!("sha256sum: {}", checksum(program)), &format!("binaryName: {program}"))
+}
+
 /// A RADIUS server for the built-in auth method, killed on drop.
 #[derive(Debug)]
 pub struct Radius {

@@ -34,7 +34,10 @@ impl ListedPlugin {
         seen: &Seen,
         servers: &BTreeMap<String, Vec<String>>,
     ) -> Vec<Self> {
-        let declared: Vec<_> = declared.iter().map(Plugin::registered).collect();
+        let checksums = seen.registered.iter().map(|it| (it.file.clone(), it.checksum.clone()));
+        let checksums = checksums.collect();
+        let declared: Vec<_> =
+            declared.iter().map(|it| it.completed(&checksums).registered()).collect();
         let listed = |entry: &Registered| {
             let servers = servers.iter().filter(|(_, files)| files.contains(&entry.file));
             Self {

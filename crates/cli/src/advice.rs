@@ -197,6 +197,10 @@ fn for_daemon_error(error: &DaemonError) -> Option<String> {
         E::AddressesTaken { kept: true, .. } => {
             "stop the process that uses them: an existing cluster cannot change its addresses"
         }
+        E::ListenAddress(_) => {
+            "set it to a free port at an address of this machine (`ip address` lists them); a NAT address belongs in \
+             advertiseAddress, and ports below 1024 need CAP_NET_BIND_SERVICE"
+        }
         E::NotFetched { .. } => "run `vaultyard binaries fetch` to download it",
         E::NoProgram { software, fetched, .. } => {
             let fetched = match fetched.as_slice() {

@@ -1,8 +1,8 @@
 //! Drains the leader before a planned shutdown: the proxies hold new requests, and the server is stopped only when
-//! none is in flight.
+//! none is in flight. A pause holds requests in the same way, but ends with the same leader.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::{Notify, watch};
@@ -10,12 +10,42 @@ use tokio::time::{Instant, timeout};
 
 /// How long a long poll stays open without a change.
 const POLL: Duration = Duration::from_secs(10);
+/// How long a proxy holds requests for one confirmation of a pause.
+const LONGEST_PAUSE: Duration = Duration::from_secs(14);
 /// A proxy that has not polled for this long counts as down.
 const GONE: Duration = Duration::from_secs(3);
 
+/// What an unsealer asks of the proxies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Instruction {
+    /// Forward requests.
+    Forward,
+    /// Hold requests until the unsealer ends the pause.
+    Pause,
+    /// Hold requests until another server is the leader.
+    Hold,
+}
+
+impl Instruction {
+    /// Returns the response to a poll.
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::Forward => "go on",
+            Self::Pause => "pause",
+            Self::Hold => "hold",
+        }
+    }
+
+    /// Parses the response to a poll.
+    pub(crate) fn parse(body: &[u8]) -> Self {
+        let known = [Self::Pause, Self::Hold].into_iter().find(|it| it.as_str().as_bytes() == body);
+        known.unwrap_or(Self::Forward)
+    }
+}
+
 /// The proxies known to an unsealer, and whether they must hold requests.
 pub(crate) struct Draining {
-    begun: watch::Sender<bool>,
+    instruction: watch::Sender<Instruction>,
     proxies: Mutex<BTreeMap<String, Proxy>>,
     changed: Notify,
 }
@@ -29,20 +59,55 @@ struct Proxy {
 
 impl Default for Draining {
     fn default() -> Self {
-        Self { begun: watch::channel(false).0, proxies: Mutex::default(), changed: Notify::new() }
+        Self {
+            instruction: watch::Sender::new(Instruction::Forward),
+            proxies: Mutex::default(),
+            changed: Notify::new(),
+        }
     }
 }
 
 impl Draining {
-    /// Handles a proxy's long poll. Returns `true` when it must hold requests, or `false` after a timeout.
+    /// Handles a proxy's long poll. Returns as soon as it must hold requests, or after a timeout.
     ///
     /// A proxy's first poll returns immediately, to confirm that it is registered.
-    pub(crate) async fn is_to_hold(&self, proxy: &str) -> bool {
+    pub(crate) async fn poll(&self, proxy: &str) -> Instruction {
         let open = self.enter(proxy);
         let within = if open.is_first { Duration::ZERO } else { POLL };
-        let mut begun = self.begun.subscribe();
-        let answered = timeout(within, begun.wait_for(|begun| *begun)).await;
-        matches!(answered, Ok(Ok(_)))
+        self.wait_while(Instruction::Forward, within).await
+    }
+
+    /// Records that a proxy has paused and has no request in flight. Returns when the pause ends.
+    pub(crate) async fn pauses(&self, proxy: &str) {
+        let _open = self.enter(proxy);
+        if let Some(proxy) = self.lock().get_mut(proxy) {
+            // A late confirmation must not count for the next instruction.
+            proxy.holds = *self.instruction.borrow() == Instruction::Pause;
+        }
+        self.changed.notify_waiters();
+        self.wait_while(Instruction::Pause, LONGEST_PAUSE).await;
+    }
+
+    async fn wait_while(&self, current: Instruction, within: Duration) -> Instruction {
+        let mut instruction = self.instruction.subscribe();
+        timeout(within, instruction.wait_for(|it| *it != current)).await.ok();
+        *instruction.borrow()
+    }
+
+    /// Changes the instruction, unless the server is terminating. Earlier confirmations no longer count.
+    fn instruct(&self, new: Instruction) {
+        let mut proxies = self.lock();
+        if *self.instruction.borrow() != Instruction::Hold {
+            proxies.values_mut().for_each(|proxy| proxy.holds = false);
+            self.instruction.send_replace(new);
+        }
+    }
+
+    /// Like [`Self::drain`], but only until the returned [`Pause`] is dropped.
+    pub(crate) async fn pause(self: &Arc<Self>, within: Duration) -> (Pause, Vec<String>) {
+        self.instruct(Instruction::Pause);
+        let pause = Pause(self.clone());
+        (pause, self.confirmations(within).await)
     }
 
     /// Records that a proxy is holding requests and has none in flight at this server.
@@ -55,7 +120,11 @@ impl Draining {
 
     /// Signals all proxies to hold requests and waits for them. Returns those that did not confirm in time.
     pub(crate) async fn drain(&self, within: Duration) -> Vec<String> {
-        self.begun.send_replace(true);
+        self.instruct(Instruction::Hold);
+        self.confirmations(within).await
+    }
+
+    async fn confirmations(&self, within: Duration) -> Vec<String> {
         let all_hold = async {
             loop {
                 let changed = self.changed.notified();
@@ -97,6 +166,15 @@ impl Draining {
     }
 }
 
+/// Ends a pause when it is dropped.
+pub(crate) struct Pause(Arc<Draining>);
+
+impl Drop for Pause {
+    fn drop(&mut self) {
+        self.0.instruct(Instruction::Forward);
+    }
+}
+
 /// A guard for an open poll, dropped when the poll returns or the proxy disconnects.
 struct Open<'a> {
     draining: &'a Draining,
@@ -114,76 +192,4 @@ impl Drop for Open<'_> {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-
-    use super::*;
-
-    const LONG: Duration = Duration::from_secs(20);
-
-    #[tokio::test(start_paused = true)]
-    async fn a_drain_does_not_wait_when_no_proxy_polls() {
-        let draining = Draining::default();
-        let before = Instant::now();
-        assert!(draining.drain(LONG).await.is_empty());
-        assert_eq!(before.elapsed(), Duration::ZERO);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_proxys_first_poll_returns_at_once_and_its_next_one_on_a_change() {
-        let draining = Draining::default();
-        let before = Instant::now();
-        assert!(!draining.is_to_hold("new").await);
-        assert_eq!(before.elapsed(), Duration::ZERO);
-        assert!(!draining.is_to_hold("new").await);
-        assert_eq!(before.elapsed(), POLL);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_proxy_that_first_polls_during_a_drain_must_hold_requests() {
-        let draining = Draining::default();
-        assert!(draining.drain(LONG).await.is_empty());
-        assert!(draining.is_to_hold("new").await);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_drain_waits_for_every_polling_proxy() {
-        let draining = Arc::new(Draining::default());
-        let proxy = |name: &'static str, takes: u64| {
-            let draining = draining.clone();
-            tokio::spawn(async move {
-                while !draining.is_to_hold(name).await {}
-                tokio::time::sleep(Duration::from_secs(takes)).await;
-                draining.holds(name);
-            })
-        };
-        let (quick, slow) = (proxy("quick", 0), proxy("slow", 2));
-        tokio::time::sleep(Duration::from_secs(25)).await;
-        let before = Instant::now();
-        assert!(draining.drain(LONG).await.is_empty());
-        assert!(before.elapsed() >= Duration::from_secs(2), "{:?}", before.elapsed());
-        quick.await.unwrap();
-        slow.await.unwrap();
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_proxy_that_never_holds_is_reported_and_a_removed_one_is_not() {
-        let draining = Arc::new(Draining::default());
-        let gone = {
-            let draining = draining.clone();
-            tokio::spawn(async move { draining.is_to_hold("gone").await })
-        };
-        tokio::task::yield_now().await;
-        gone.abort();
-        let deaf = draining.clone();
-        let deaf = tokio::spawn(async move {
-            loop {
-                deaf.is_to_hold("deaf").await;
-                tokio::time::sleep(Duration::from_secs(1)).await;
-            }
-        });
-        tokio::task::yield_now().await;
-        assert_eq!(draining.drain(LONG).await, ["deaf"]);
-        deaf.abort();
-    }
-}
+mod tests;

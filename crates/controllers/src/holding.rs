@@ -12,7 +12,9 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tracing::{info, warn};
 use vaultyard_model::ServerName;
 use vaultyard_proxy::Handle;
+use vaultyard_runtime::reconcilers::plugins;
 
+use super::draining::Instruction;
 use super::peer_api;
 
 /// The response timeout. An unsealer keeps a poll open for ten seconds.
@@ -24,12 +26,12 @@ const IN_FLIGHT: Duration = Duration::from_secs(8);
 /// The maximum time that a terminating server is excluded as leader. It slightly exceeds the pod's shutdown time.
 const GOES: Duration = Duration::from_secs(90);
 
-/// The poll response that asks the proxy to hold requests.
-pub(crate) const HOLD: &str = "hold";
 /// The path of the poll, followed by the proxy's name.
 pub(crate) const QUESTION: &str = "/hold/";
 /// The path that confirms that no request is in flight, followed by the proxy's name.
 pub(crate) const HELD: &str = "/held/";
+/// The path that confirms a pause, followed by the proxy's name. The response ends the pause.
+pub(crate) const PAUSED: &str = "/paused/";
 
 /// The poll loop between one proxy and one server's unsealer.
 pub(crate) struct Holding {
@@ -54,20 +56,31 @@ impl Holding {
             let answer = self.ask().await;
             self.asked.send_if_modified(|asked| asked.insert(self.server.clone()));
             match answer {
-                Ok(true) => self.hold().await,
-                Ok(false) => {}
+                Ok(Instruction::Hold) => self.hold().await,
+                Ok(Instruction::Pause) => self.pause().await,
+                Ok(Instruction::Forward) => {}
                 // The pod is deleted or starting, so there is nothing to hold.
                 Err(_) => sleep(TRY_AGAIN).await,
             }
         }
     }
 
-    async fn ask(&self) -> Result<bool, String> {
+    async fn ask(&self) -> Result<Instruction, String> {
         let path = format!("{QUESTION}{}", self.proxy);
         let asked = peer_api::ask(&self.host, &self.tls, Method::GET, &path, ANSWER).await;
         match asked? {
-            (StatusCode::OK, body) => Ok(body.as_ref() == HOLD.as_bytes()),
+            (StatusCode::OK, body) => Ok(Instruction::parse(&body)),
             (status, _) => Err(status.to_string()),
+        }
+    }
+
+    /// Holds requests until the unsealer responds, fails or times out.
+    async fn pause(&self) {
+        let _drain = self.handle.drain(plugins::IN_FLIGHT).await;
+        let path = format!("{PAUSED}{}", self.proxy);
+        let sent = peer_api::ask(&self.host, &self.tls, Method::POST, &path, ANSWER).await;
+        if let Err(error) = sent {
+            warn!(server = %self.server, "cannot confirm the pause to the unsealer: {error}");
         }
     }
 
@@ -89,7 +102,7 @@ impl Holding {
         if let Err(error) = sent {
             warn!(%server, "cannot confirm the drain to the unsealer: {error}");
         }
-        until_it_is_another(|| self.ask()).await;
+        until_it_is_another(|| async { Ok(self.ask().await? == Instruction::Hold) }).await;
     }
 }
 

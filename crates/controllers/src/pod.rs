@@ -53,7 +53,8 @@ impl ServerPod {
 
     /// Renders the configuration of its server.
     pub(crate) fn configuration(&self) -> String {
-        let paths = Paths { plugins: plugins::folder(), ..paths() };
+        let paths =
+            Paths { plugins: plugins::folder(), plugin_checksums: plugins::checksums(), ..paths() };
         server_configuration(&self.cluster, &self.server, &paths)
     }
 

@@ -93,7 +93,7 @@ pub async fn run() -> Result<(), Failure> {
     let ending = ending(&config);
     let by_host = Arc::new(ByHost::new(cluster.dns.host.clone(), served.shown.clone()));
     let public = shows_public_certificate(&cluster).then(|| Public::new(by_host.clone()));
-    let parts = Parts { listener, config, certificate: by_host, trust, metrics };
+    let parts = Parts { listener, exposed: None, config, certificate: by_host, trust, metrics };
     let running = proxy::start(parts).await?;
     let (asked, met) = watch::channel(BTreeSet::new());
     let mut holding = JoinSet::new();

@@ -197,6 +197,7 @@ impl ThrowAwayServer {
             certificate_authority: text(self.paths.served_authority()),
             admin_socket: text(self.admin_socket()),
             plugins: plugins::folder(),
+            plugin_checksums: plugins::checksums(),
         }
     }
 }

@@ -331,6 +331,7 @@ impl PodPorts {
             record: RootRecord::new(paths.root_tokens()),
             root_token: root_token_in,
             plugins: Arc::new(PodSite {
+                draining: unsealer_api.draining.clone(),
                 plugins: pod.cluster.servers.plugins.clone(),
                 leader_access: leader_access.clone(),
                 declared: declared.clone(),

@@ -30,7 +30,7 @@ use vaultyard_target_kubernetes::pod::Paths;
 use super::audit::PodAudit;
 use super::blocking_error::BlockingError;
 use super::draining::Draining;
-use super::holding::{HELD, HOLD, QUESTION};
+use super::holding::{HELD, PAUSED, QUESTION};
 use super::pod::ServerPod;
 use super::probes::{self, HttpResponse};
 use super::trusted::Trusted;
@@ -51,7 +51,8 @@ pub(crate) struct UnsealerApi {
     /// Why the unsealer has not started yet.
     blocking_error: BlockingError,
     begun: OnceLock<Begun>,
-    draining: Draining,
+    /// The proxies, and whether they must hold requests.
+    pub(crate) draining: Arc<Draining>,
     /// The expiry of the pod's certificates.
     pub(crate) expiries: Expiries,
     /// The forwarder of the audit log.
@@ -90,7 +91,7 @@ impl UnsealerApi {
             blocking_error,
             begun: OnceLock::new(),
             expiries: Expiries::default(),
-            draining: Draining::default(),
+            draining: Arc::default(),
             audit,
         }
     }
@@ -139,10 +140,13 @@ impl UnsealerApi {
         let proxies = identities::proxies(&self.pod.cluster.name);
         let (method, path) = (request.method(), request.uri().path());
         if caller == proxies {
+            if let (&Method::POST, Some(proxy)) = (method, path.strip_prefix(PAUSED)) {
+                self.draining.pauses(proxy).await;
+                return probes::word("noted");
+            }
             match (method, path.strip_prefix(QUESTION), path.strip_prefix(HELD)) {
                 (&Method::GET, Some(proxy), _) => {
-                    let hold = self.draining.is_to_hold(proxy).await;
-                    return probes::word(if hold { HOLD } else { "go on" });
+                    return probes::word(self.draining.poll(proxy).await.as_str());
                 }
                 (&Method::POST, _, Some(proxy)) => {
                     self.draining.holds(proxy);

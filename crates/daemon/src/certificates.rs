@@ -99,7 +99,11 @@ pub fn server_certificate_spec(
 /// Returns the specification of the proxy's certificate.
 pub(crate) fn proxy_certificate_spec(cluster: &Cluster, layout: &Layout) -> Wanted {
     let lifetime = cluster.certificates.private_lifetime();
-    Wanted::proxy(&cluster.name, &cluster.dns, layout.proxy.ip(), lifetime)
+    let mut wanted = Wanted::proxy(&cluster.name, &cluster.dns, layout.proxy.ip(), lifetime);
+    if !wanted.addresses.contains(&layout.advertised()) {
+        wanted.addresses.push(layout.advertised());
+    }
+    wanted
 }
 
 /// Returns every certificate that the cluster needs.

@@ -38,6 +38,9 @@ pub enum DaemonError {
         /// Whether the cluster's addresses are already fixed.
         kept: bool,
     },
+    /// The address for other machines is in use, not local, or not permitted.
+    #[error(transparent)]
+    ListenAddress(vaultyard_target_local::addresses::Unavailable),
     /// The server binary can be fetched but is not installed.
     #[error("{software} {version} is not installed yet")]
     NotFetched {

@@ -90,6 +90,8 @@ fn name(server: &Leftover, cluster: &Cluster) -> Option<ServerName> {
 pub(crate) struct Sockets {
     /// The proxy's socket.
     pub(crate) proxy: TcpListener,
+    /// The proxy's socket for other machines.
+    pub(crate) exposed: Option<TcpListener>,
     /// The DNS server's sockets.
     pub(crate) names: vaultyard_dns::Sockets,
 }
@@ -102,31 +104,35 @@ impl Sockets {
             let at = tcp.iter().position(|it| it.local_addr().is_ok_and(|at| at == address))?;
             Some(tcp.swap_remove(at))
         };
-        let proxy = match listener(layout.proxy) {
-            Some(proxy) => proxy,
-            None => vaultyard_proxy::listen(layout.proxy).map_err(failed)?,
+        let mut for_proxy = |address| {
+            listener(address).map_or_else(|| vaultyard_proxy::listen(address).map_err(failed), Ok)
         };
+        let proxy = for_proxy(layout.proxy)?;
+        let exposed = layout.exposed().map(for_proxy).transpose()?;
         let names = listener(layout.dns);
         udp.retain(|it| it.local_addr().is_ok_and(|at| at == layout.dns));
         let names = match (names, udp.pop()) {
             (Some(tcp), Some(udp)) => vaultyard_dns::Sockets { udp, tcp },
             _ => vaultyard_dns::Sockets::bind(layout.dns).map_err(failed)?,
         };
-        Ok(Self { proxy, names })
+        Ok(Self { proxy, exposed, names })
     }
 
     /// Duplicates the sockets for the current listeners.
     pub(crate) fn duplicate(&self) -> io::Result<Self> {
-        let Self { proxy, names: vaultyard_dns::Sockets { udp, tcp } } = self;
+        let Self { proxy, exposed, names: vaultyard_dns::Sockets { udp, tcp } } = self;
         let names = vaultyard_dns::Sockets { udp: udp.try_clone()?, tcp: tcp.try_clone()? };
-        Ok(Self { proxy: proxy.try_clone()?, names })
+        let exposed = exposed.as_ref().map(TcpListener::try_clone).transpose()?;
+        Ok(Self { proxy: proxy.try_clone()?, exposed, names })
     }
 
     /// Passes the sockets to the binary that `command` executes, as systemd does (sd_listen_fds(3)). Keep the returned
     /// descriptors alive until the `exec`.
     pub(crate) fn leave_to(&self, command: &mut Command) -> io::Result<Vec<OwnedFd>> {
         let vaultyard_dns::Sockets { udp, tcp } = &self.names;
-        let row = in_a_row(&[self.proxy.as_fd(), tcp.as_fd(), udp.as_fd()])?;
+        let mut sockets = vec![self.proxy.as_fd(), tcp.as_fd(), udp.as_fd()];
+        sockets.extend(self.exposed.as_ref().map(AsFd::as_fd));
+        let row = in_a_row(&sockets)?;
         for socket in &row {
             fcntl_setfd(socket, FdFlags::empty())?;
         }

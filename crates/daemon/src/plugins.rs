@@ -5,15 +5,17 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use tokio::sync::watch;
 use vaultyard_durable as durable;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::{Cluster, Layout, ServerName};
+use vaultyard_proxy::Handle;
 use vaultyard_runtime::failure::{Failure, bad_input, cannot};
 use vaultyard_runtime::plugins::{self, Logins};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::reconcilers::access::ServerClients;
-use vaultyard_runtime::reconcilers::plugins::{Site, Situation};
+use vaultyard_runtime::reconcilers::plugins::{Held, IN_FLIGHT, Site, Situation};
 use vaultyard_target_local::release::Record;
 use vaultyard_target_local::{LocalLauncher, Paths};
 use vaultyard_vault::Client;
@@ -64,16 +66,21 @@ pub fn plugins_by_server(
 /// The plugin reconciler's view of the local target.
 pub(crate) struct LocalSite {
     pub(crate) paths: Paths,
+    pub(crate) proxy: Handle,
     pub(crate) launcher: Arc<LocalLauncher>,
     pub(crate) cluster: watch::Receiver<Cluster>,
     pub(crate) observed: watch::Receiver<Option<Observed>>,
     pub(crate) server_clients: watch::Receiver<Arc<BTreeMap<ServerName, ServerClients>>>,
 }
 
+#[async_trait]
 impl Site for LocalSite {
     fn situation(&self) -> Option<Situation> {
         self.paths.plugins().is_symlink().then(|| Situation {
-            declared: self.cluster.borrow().servers.plugins.clone(),
+            declared: plugins::completed(
+                &self.cluster.borrow().servers.plugins,
+                &self.paths.plugins(),
+            ),
             leader: self.observed.borrow().as_ref().and_then(Observed::leader).cloned(),
             rolled_out: self.launcher.rollout_state().is_ok_and(|(_, stale)| stale.is_empty()),
         })
@@ -84,5 +91,9 @@ impl Site for LocalSite {
             .borrow()
             .get(server)
             .map(|server_clients| server_clients.administrator.clone())
+    }
+
+    async fn hold_requests(&self) -> Held {
+        Box::new(self.proxy.drain(IN_FLIGHT).await)
     }
 }

@@ -270,9 +270,12 @@ pub enum Addresses {
 }
 
 /// Fails with one message that lists all unavailable addresses, if there are any.
-pub fn refuse(taken: Vec<Unavailable>, addresses: Addresses) -> Result<(), Failure> {
+pub fn refuse(mut taken: Vec<Unavailable>, addresses: Addresses) -> Result<(), Failure> {
     if taken.is_empty() {
         return Ok(());
+    }
+    if matches!(taken.as_slice(), [only] if only.is_exposed()) {
+        return Err(failed(DaemonError::ListenAddress(taken.remove(0))));
     }
     let lines: Vec<String> = taken.iter().map(ToString::to_string).collect();
     let kept = matches!(addresses, Addresses::Fixed);

@@ -11,6 +11,7 @@ use std::path::Path;
 
 use tempfile::NamedTempFile;
 
+pub mod checksums;
 pub mod growing;
 mod unnamed;
 

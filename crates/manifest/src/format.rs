@@ -2,6 +2,7 @@
 
 mod delivery;
 
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use vaultyard_model::cluster::{
     GoogleKey, GoogleName, GooglePart, Guarded, HttpUrl, ImageReference, KmipServer, Label,
     NameServer, Network, ObjectName, Page, PluginName, Prefix, Repository, SocketUrl, Web,
 };
+use vaultyard_model::layout::API_PORT;
 use vaultyard_model::{ClusterName, DnsName, Namespace, Version, Zone, duration};
 
 pub(crate) use delivery::{File, Moment, Period, RequestPath, TimeOfDay};
@@ -38,6 +40,8 @@ pub(crate) enum Format {
     Memory,
     Cpu,
     Network,
+    ListenAddress,
+    HostAddress,
     AbsolutePath,
     Guarded,
     ObjectName,
@@ -73,7 +77,7 @@ pub(crate) enum Format {
 }
 
 impl Format {
-    const ALL: [Self; 42] = [
+    const ALL: [Self; 44] = [
         Self::ClusterName,
         Self::Namespace,
         Self::Zone,
@@ -84,6 +88,8 @@ impl Format {
         Self::Memory,
         Self::Cpu,
         Self::Network,
+        Self::ListenAddress,
+        Self::HostAddress,
         Self::AbsolutePath,
         Self::Guarded,
         Self::ObjectName,
@@ -131,6 +137,8 @@ impl Format {
             Self::Memory => "memory",
             Self::Cpu => "cpu",
             Self::Network => "network",
+            Self::ListenAddress => "listen-address",
+            Self::HostAddress => "host-address",
             Self::AbsolutePath => "absolute-path",
             Self::Guarded => "guarded-operation",
             Self::ObjectName => "object-name",
@@ -194,6 +202,7 @@ impl Format {
             Self::Cpu => Some(r"^([0-9]+m|[0-9]+(\.[0-9]{1,3})?)$"),
             Self::Quantity | Self::Memory => Some(r"^[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?$"),
             Self::Network => Some(r"^[0-9a-fA-F.:]+(/[0-9]+)?$"),
+            Self::ListenAddress | Self::HostAddress => Some(r"^[\]\[0-9a-fA-F.:]+$"),
             Self::AbsolutePath => Some("^/"),
             Self::Guarded | Self::Label | Self::TimeZone => None,
             Self::Prefix | Self::EnginePath => Some("^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$"),
@@ -264,6 +273,10 @@ impl Format {
             Self::Memory => "an amount of memory, such as 512Mi or 4Gi",
             Self::Cpu => "a CPU quantity, such as 500m or 2",
             Self::Network => "a network or an address, such as 10.0.0.0/8 or ::1",
+            Self::ListenAddress => {
+                "an IP address with an optional port, such as 192.0.2.5 or 0.0.0.0:8443"
+            }
+            Self::HostAddress => "the IP address of one host, such as 192.0.2.5",
             Self::AbsolutePath => "a path that begins with /",
             Self::Guarded => "the name of a guarded operation",
             Self::ObjectName => "a Kubernetes object name: a-z and 0-9, with - and . in between",
@@ -319,6 +332,7 @@ impl Format {
             Self::Memory => "4Gi",
             Self::Cpu => "500m",
             Self::Network => "10.0.0.0/8",
+            Self::ListenAddress | Self::HostAddress => "192.0.2.5",
             Self::AbsolutePath => "/opt/openbao/bin/bao",
             Self::Guarded => "metrics",
             Self::ObjectName => "nginx",
@@ -366,6 +380,8 @@ impl Format {
             Self::Memory => Memory::read(text).map(drop),
             Self::Cpu => Cpu::read(text).map(drop),
             Self::Network => Network::read(text).map(drop),
+            Self::ListenAddress => SocketAddr::read(text).map(drop),
+            Self::HostAddress => IpAddr::read(text).map(drop),
             Self::AbsolutePath => PathBuf::read(text).map(drop),
             Self::Guarded => Guarded::read(text).map(drop),
             Self::ObjectName => ObjectName::read(text).map(drop),
@@ -480,6 +496,26 @@ impl Readable for Network {
 
     fn read(text: &str) -> Result<Self, Option<String>> {
         Self::parse(text).ok_or(None)
+    }
+}
+
+impl Readable for SocketAddr {
+    const FORMAT: Format = Format::ListenAddress;
+
+    fn read(text: &str) -> Result<Self, Option<String>> {
+        let without_port = |_| text.parse().map(|ip| Self::new(ip, API_PORT));
+        let address: Option<Self> = text.parse().or_else(without_port).ok();
+        address.filter(|it| it.port() != 0 && !it.ip().is_multicast()).ok_or(None)
+    }
+}
+
+impl Readable for IpAddr {
+    const FORMAT: Format = Format::HostAddress;
+
+    fn read(text: &str) -> Result<Self, Option<String>> {
+        let port = || text.parse::<SocketAddr>().ok().map(|_| "remove the port".to_owned());
+        let address: Option<Self> = text.parse().ok();
+        address.filter(|it| !it.is_unspecified() && !it.is_multicast()).ok_or_else(port)
     }
 }
 

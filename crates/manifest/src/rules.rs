@@ -201,6 +201,18 @@ pub enum Rule {
     /// The embedded DNS server serves only the cluster's own records.
     #[error("publishing records for other applications requires an external DNS provider")]
     SourcesForNobody,
+    /// The listener would conflict with those of the servers.
+    #[error("cannot listen on all addresses at port {port}, which local clusters use on loopback")]
+    LoopbackPort {
+        /// The port of `listenAddress`.
+        port: u16,
+    },
+    /// There is no address to publish.
+    #[error("listening on all addresses requires advertiseAddress")]
+    NothingToAdvertise,
+    /// Other machines could not connect to the published address.
+    #[error("advertiseAddress requires listenAddress")]
+    AdvertisedButClosed,
     /// The ACME server could not reach a proxy on port 80.
     #[error("http-01 requires an Ingress or a Gateway that routes port 80 to the proxies")]
     NothingAtPort80,

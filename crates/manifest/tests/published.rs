@@ -171,7 +171,7 @@ fn a_wrong_path_is_answered_with_the_right_one() {
         ("spec.keys.shares.many", "spec.keys.shares has no fields"),
         (
             "spec.ingress.colour",
-            "valid fields: proxy, className, gatewayApi, tls, gce, annotations",
+            "valid fields: proxy, listenAddress, advertiseAddress, className, gatewayApi, tls, gce, annotations",
         ),
     ] {
         assert_eq!(explain(path).unwrap_err().hint, hint);

@@ -38,8 +38,8 @@ pub use images::{
     is_registry_of_google,
 };
 pub use ingress::{
-    Collector, Front, FrontTls, GOOGLE_GATEWAY_CLASSES, GOOGLE_INGRESS_CLASSES, GoogleLoadBalancer,
-    GoogleName, Ingress, Monitoring, ObjectName, RouteKind,
+    Collector, Exposure, Front, FrontTls, GOOGLE_GATEWAY_CLASSES, GOOGLE_INGRESS_CLASSES,
+    GoogleLoadBalancer, GoogleName, Ingress, Monitoring, ObjectName, RouteKind,
 };
 pub use keys::{
     Encryption, KeyFile, Store, TRANSIT_AUDIENCE, TRANSIT_TOKEN, Transit, TransitLogin,
@@ -50,7 +50,7 @@ pub use place::{
     GooglePart, ImageReference, KmipServer, Label, NameServer, Page, PluginName, Prefix,
     Repository, Web,
 };
-pub use plugin::{Plugin, PluginKind, PluginSource, Registered};
+pub use plugin::{Plugin, PluginKind, PluginPin, PluginSource, Registered};
 pub use reloading::{ConfigurationChange, RELOADED, Reloaded, configuration_change, reloaded};
 pub use resources::{Cpu, Limits, Requests, Resources};
 pub use seal::{

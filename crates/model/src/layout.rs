@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use crate::cluster::{Cluster, Member};
+use crate::cluster::{Cluster, Exposure, Member};
 use crate::{Address, ServerName, Zone};
 
 /// The standard API port of the servers and the proxy.
@@ -16,6 +16,16 @@ pub const METRICS_PORT: u16 = 8202;
 /// The port of the embedded DNS server. It is unprivileged and avoids the multicast DNS port.
 pub const DNS_PORT: u16 = 8053;
 
+/// The description of the listener for other machines.
+pub const EXPOSED: &str = "spec.ingress.listenAddress";
+
+/// Returns whether local clusters listen on this port at loopback addresses. Nothing can listen on all addresses there.
+pub fn is_loopback_port(port: u16) -> bool {
+    (API_PORT..API_PORT + 100).contains(&port)
+        || port == DNS_PORT
+        || REHEARSAL_PORTS.contains(&port)
+}
+
 /// The broadcast address of 127.0.0.0/8: nothing can listen on it.
 const LOOPBACK_BROADCAST: Ipv4Addr = Ipv4Addr::new(127, 255, 255, 255);
 
@@ -24,6 +34,8 @@ const LOOPBACK_BROADCAST: Ipv4Addr = Ipv4Addr::new(127, 255, 255, 255);
 pub struct Layout {
     /// The address that clients connect to.
     pub proxy: SocketAddr,
+    /// The addresses for other machines, if the document has any.
+    pub exposure: Option<Exposure>,
     /// The embedded DNS server, UDP and TCP.
     pub dns: SocketAddr,
     /// The address of Vaultyard's own `/metrics` endpoint.
@@ -87,11 +99,12 @@ impl Layout {
         first: Ipv4Addr,
     ) -> Result<Self, LayoutError> {
         let members = local_members(cluster, servers);
-        if first == Ipv4Addr::LOCALHOST {
-            return Ok(Self::by_port(members, first));
-        }
         let ports = if cluster.is_rehearsal() { REHEARSAL_PORTS } else { [API_PORT, CLUSTER_PORT] };
-        Self::by_address(members, first, ports)
+        let layout = match first {
+            Ipv4Addr::LOCALHOST => Self::by_port(members, first),
+            _ => Self::by_address(members, first, ports)?,
+        };
+        Ok(Self { exposure: cluster.ingress.exposure, ..layout })
     }
 
     /// Puts the proxy and the DNS server on `first`, and the servers on the following addresses, all with the same
@@ -124,6 +137,7 @@ impl Layout {
         let ip = IpAddr::V4(first);
         Ok(Self {
             proxy: SocketAddr::new(ip, API_PORT),
+            exposure: None,
             dns: SocketAddr::new(ip, DNS_PORT),
             metrics: SocketAddr::new(ip, METRICS_PORT),
             servers: members.into_iter().map(place).collect::<Result<_, _>>()?,
@@ -145,6 +159,7 @@ impl Layout {
         };
         Self {
             proxy: SocketAddr::new(ip, API_PORT),
+            exposure: None,
             dns: SocketAddr::new(ip, DNS_PORT),
             metrics: SocketAddr::new(ip, METRICS_PORT),
             servers: members.into_iter().map(place).collect(),
@@ -154,6 +169,16 @@ impl Layout {
     /// Returns the URL that clients use.
     pub fn url(&self) -> String {
         format!("https://{}", self.proxy)
+    }
+
+    /// Returns the address at which the proxy listens in addition to [`Self::proxy`].
+    pub fn exposed(&self) -> Option<SocketAddr> {
+        self.exposure.map(|it| it.listen).filter(|listen| *listen != self.proxy)
+    }
+
+    /// Returns the address that is published for the proxy.
+    pub fn advertised(&self) -> IpAddr {
+        self.exposure.map_or(self.proxy.ip(), |it| it.advertised)
     }
 
     /// Returns the servers' client-facing addresses.
@@ -178,6 +203,7 @@ impl Layout {
             (self.dns, "the DNS server".to_owned()),
             (self.metrics, "the metrics".to_owned()),
         ];
+        all.extend(self.exposed().map(|it| (it, EXPOSED.to_owned())));
         for place in &self.servers {
             all.push((place.api, format!("the API of {}", place.name)));
             all.push((place.cluster, format!("the cluster port of {}", place.name)));

@@ -163,7 +163,7 @@ mod tests {
         Mount {
             version: ldap(tuned).tag(),
             running_version: ldap(running).tag(),
-            running_checksum: ldap(running).checksum.to_string(),
+            running_checksum: ldap(running).registered().checksum,
             ..sample::mount("corp", Purpose::Login, "ldap")
         }
     }

@@ -4,6 +4,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::task::Poll;
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -36,7 +37,7 @@ type Connections = Arc<Mutex<Shares<IpAddr>>>;
 
 /// Accepts and serves connections.
 pub(crate) struct Acceptor {
-    listener: TcpListener,
+    pub(crate) listeners: Vec<TcpListener>,
     tls: TlsAcceptor,
     shared: Arc<Shared>,
     connections: Connections,
@@ -53,7 +54,7 @@ impl Acceptor {
         stragglers: mpsc::Receiver<Flying>,
     ) -> Self {
         Self {
-            listener,
+            listeners: vec![listener],
             tls,
             shared,
             connections: Arc::new(Mutex::new(Shares::new(Limits::CONNECTIONS))),
@@ -81,12 +82,12 @@ impl Acceptor {
         let grace = loop {
             tokio::select! {
                 grace = &mut end => break grace,
-                accepted = self.listener.accept() => self.accept(accepted, &stage).await,
+                accepted = next_connection(&mut self.listeners) => self.accept(accepted, &stage).await,
                 Some(straggler) = self.stragglers.recv() => self.finish(straggler),
                 Some(_) = self.tasks.join_next() => {}
             }
         };
-        drop(self.listener);
+        drop(self.listeners);
         stage_tx.send_replace(Stage::Closing);
         let all = async { while self.tasks.join_next().await.is_some() {} };
         if timeout(grace, all).await.is_err() {
@@ -136,6 +137,16 @@ impl Acceptor {
             let _ = straggler.answer().await;
         });
     }
+}
+
+/// Accepts a connection. The listeners take turns, so that a busy one cannot starve another.
+async fn next_connection(listeners: &mut [TcpListener]) -> io::Result<(TcpStream, SocketAddr)> {
+    listeners.rotate_left(1);
+    std::future::poll_fn(|context| {
+        let mut polls = listeners.iter().map(|listener| listener.poll_accept(context));
+        polls.find(Poll::is_ready).unwrap_or(Poll::Pending)
+    })
+    .await
 }
 
 /// Performs the TLS handshake and identifies the client.

@@ -215,7 +215,16 @@ impl Proxy {
         self
     }
 
-    /// Returns the listening address.
+    /// Also serves the clients of this listener.
+    ///
+    /// # Errors
+    /// Fails if the listener cannot be used.
+    pub fn with_listener(mut self, listener: std::net::TcpListener) -> Result<Self, BindError> {
+        self.acceptor.listeners.push(taken(listener).map_err(BindError::Taken)?.1);
+        Ok(self)
+    }
+
+    /// Returns the address of the first listener.
     pub fn address(&self) -> SocketAddr {
         self.address
     }

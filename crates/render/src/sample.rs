@@ -23,6 +23,7 @@ pub(crate) fn paths(place: &ServerPlace) -> Paths {
         tls_key: format!("{folder}/tls.key"),
         certificate_authority: format!("{folder}/ca.pem"),
         plugins: None,
+        plugin_checksums: [].into(),
         admin_socket: format!("{folder}/admin.sock"),
     }
 }

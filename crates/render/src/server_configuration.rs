@@ -13,6 +13,7 @@ mod plugins;
 mod seal;
 mod trial;
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
 use serde_json::{Map, Value as Json, json};
@@ -67,6 +68,8 @@ pub struct Paths {
     /// The plugin directory, if any. It remains after the last plugin is undeclared, because a mount may still need
     /// one.
     pub plugins: Option<String>,
+    /// The checksums of the binaries in that directory, by file name. Plugins that are pinned by digest need them.
+    pub plugin_checksums: BTreeMap<String, String>,
 }
 
 /// The owner of the unix socket, as numeric IDs that the server uses without a lookup.
@@ -178,8 +181,10 @@ pub(crate) fn configuration(
             all.entry(key.as_str()).or_insert_with(|| to_json(value));
         }
     }
-    let plugins =
-        paths.plugins.iter().flat_map(|it| plugins::settings(it, &cluster.servers.plugins));
+    let plugins = paths
+        .plugins
+        .iter()
+        .flat_map(|it| plugins::settings(it, &cluster.servers.plugins, &paths.plugin_checksums));
     for (key, value) in defaults(cluster.servers.software).chain(plugins) {
         // If two keys differ only in case, servers use the later one.
         if !all.keys().any(|given| given.eq_ignore_ascii_case(key)) {

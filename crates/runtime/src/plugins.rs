@@ -1,5 +1,5 @@
-//! Installs plugin binaries in the servers' plugin directory. A file gets its final name only after its checksum is
-//! verified, and installed plugins are not fetched again.
+//! Installs plugin binaries in the servers' plugin directory. A file gets its final name only after its checksum or the
+//! digest of its image is verified, and installed plugins are not fetched again.
 
 mod search;
 
@@ -8,7 +8,7 @@ use std::io::{self, Seek};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use vaultyard_durable::{self as durable, Unnamed};
+use vaultyard_durable::{self as durable, Unnamed, checksums};
 use vaultyard_model::cluster::{Plugin, PluginSource};
 use vaultyard_registry::ImageName;
 use vaultyard_registry::client::Settings;
@@ -42,7 +42,9 @@ pub async fn place(
         let path = folder.join(plugin.file());
         if !is_in(folder, plugin) {
             durable::make_private_folder(folder).map_err(cannot("create", folder))?;
-            let program = fetch(plugin, folder, logins, progress).await?;
+            let (program, checksum) = fetch(plugin, folder, logins, progress).await?;
+            checksums::record(folder, &plugin.file(), &checksum)
+                .map_err(cannot("write in", folder))?;
             keep(program, &path).map_err(cannot("write", &path))?;
         }
         std::fs::set_permissions(&path, Permissions::from_mode(0o700))
@@ -63,23 +65,34 @@ pub async fn check(plugin: &Plugin, progress: &Progress) -> Result<(), Failure> 
 pub fn is_in(folder: &Path, plugin: &Plugin) -> bool {
     let found =
         File::open(folder.join(plugin.file())).and_then(|mut it| checksum(&mut it, io::sink()));
-    found.is_ok_and(|found| found == plugin.checksum.as_str())
+    let expected = plugin.completed(&checksums::recorded(folder)).registered().checksum;
+    found.is_ok_and(|found| found == expected)
 }
 
-/// Fetches the binary into an unnamed file on the file system of `folder`.
+/// Returns the plugins with the checksums that were recorded in `folder`.
+pub fn completed(plugins: &[Plugin], folder: &Path) -> Vec<Plugin> {
+    if plugins.iter().all(|it| it.checksum().is_some()) {
+        return plugins.to_vec();
+    }
+    let checksums = checksums::recorded(folder);
+    plugins.iter().map(|it| it.completed(&checksums)).collect()
+}
+
+/// Fetches the binary into an unnamed file on the file system of `folder`, and returns it with its checksum.
 async fn fetch(
     plugin: &Plugin,
     folder: &Path,
     logins: &Logins,
     progress: &Progress,
-) -> Result<File, Failure> {
+) -> Result<(File, String), Failure> {
     progress.waiting(format!("fetching the plugin {plugin}"));
     let room = tempfile::tempfile_in(folder).map_err(cannot("write in", folder))?;
-    let found = from_source(plugin, Search::new(plugin.checksum.clone(), room), logins).await;
+    let found = from_source(plugin, Search::new(plugin.checksum().cloned(), room), logins).await;
     let program = found.map_err(|why| {
         Failure::text(why.kind(), format!("cannot fetch the plugin {plugin}: {}", why.message()))
     })?;
-    progress.done(format!("the plugin {plugin} has the declared checksum"));
+    let pin = if plugin.checksum().is_some() { "checksum" } else { "image digest" };
+    progress.done(format!("the plugin {plugin} has the declared {pin}"));
     Ok(program)
 }
 
@@ -87,7 +100,7 @@ async fn from_source(
     plugin: &Plugin,
     mut search: Search,
     logins: &Logins,
-) -> Result<File, Failure> {
+) -> Result<(File, String), Failure> {
     match &plugin.source {
         PluginSource::File(path) => {
             // Opening a pipe would block.

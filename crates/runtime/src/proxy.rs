@@ -38,6 +38,8 @@ pub struct RunningProxy {
 pub struct Parts {
     /// The listener for clients.
     pub listener: TcpListener,
+    /// A second listener, for clients on other machines.
+    pub exposed: Option<TcpListener>,
     /// The proxy's limits and upstream servers.
     pub config: Config,
     /// The certificate presented to clients.
@@ -91,8 +93,9 @@ fn serve(
         }
     };
     runtime.block_on(async {
-        let Parts { listener, config, certificate, trust, metrics } = parts;
-        match Proxy::new(listener, config, certificate, &trust, metrics) {
+        let Parts { listener, exposed, config, certificate, trust, metrics } = parts;
+        let proxy = Proxy::new(listener, config, certificate, &trust, metrics);
+        match proxy.and_then(|it| exposed.into_iter().try_fold(it, Proxy::with_listener)) {
             Ok(proxy) => {
                 let proxy = proxy.with_connections(system::most_connections());
                 handle_tx.send(Ok(proxy.handle())).ok();

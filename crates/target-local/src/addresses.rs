@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 
-use vaultyard_model::layout::{LayoutError, ServerPlace};
+use vaultyard_model::layout::{EXPOSED, LayoutError, ServerPlace};
 use vaultyard_model::port::clock::Random;
 use vaultyard_model::{Cluster, Layout};
 
@@ -39,6 +39,14 @@ pub enum Unavailable {
         /// The underlying I/O error.
         source: io::Error,
     },
+}
+
+impl Unavailable {
+    /// Returns whether this is the address for other machines, which the document sets.
+    pub fn is_exposed(&self) -> bool {
+        let (Self::InUse { purpose, .. } | Self::Refused { purpose, .. }) = self;
+        purpose == EXPOSED
+    }
 }
 
 fn shown(holder: Option<&Holder>) -> String {
@@ -117,7 +125,7 @@ pub fn free_block(cluster: &Cluster, random: &dyn Random) -> Result<Ipv4Addr, No
         let mut bytes = [0; 3];
         random.fill(&mut bytes).map_err(NoBlock::Random)?;
         let first = block(bytes);
-        match check(&Layout::beginning_at(cluster, first)?).pop() {
+        match check(&Layout { exposure: None, ..Layout::beginning_at(cluster, first)? }).pop() {
             None => return Ok(first),
             taken => last = taken,
         }

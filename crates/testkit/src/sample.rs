@@ -9,7 +9,8 @@ use jiff::Timestamp;
 use vaultyard_model::cluster::{
     Audit, Certificates, Checksum, Dns, DnsPolicy, DnsProvider, Encryption, ImageReference, Images,
     Ingress, Issuer, Keys, Kubernetes, Monitoring, Ownership, Plugin, PluginKind, PluginName,
-    PluginSource, PrivateCa, Proxy, Replicas, Resources, Servers, SettingsSpec, Snapshots, Store,
+    PluginPin, PluginSource, PrivateCa, Proxy, Replicas, Resources, Servers, SettingsSpec,
+    Snapshots, Store,
 };
 use vaultyard_model::mount::{Mount, Purpose};
 use vaultyard_model::observed::{
@@ -123,6 +124,7 @@ pub fn cluster(replicas: u64) -> Cluster {
                 open: Vec::new(),
             },
             front: None,
+            exposure: None,
         },
         monitoring: Monitoring::default(),
         kubernetes: Kubernetes::default(),
@@ -137,7 +139,9 @@ pub fn plugin(kind: PluginKind, name: &str, major: u8) -> Plugin {
         kind,
         name: PluginName::new(name).expect("a name"),
         version: Version::new(&format!("{major}.0.0")).expect("a version"),
-        checksum: Checksum::new(&format!("{major:02x}").repeat(32)).expect("a checksum"),
+        pin: PluginPin::Binary(
+            Checksum::new(&format!("{major:02x}").repeat(32)).expect("a checksum"),
+        ),
         source: PluginSource::Image { name: image, file: None, plain_http: false },
         arguments: Vec::new(),
         environment: Vec::new(),

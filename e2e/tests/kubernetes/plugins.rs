@@ -41,6 +41,7 @@ fn after_the_upgrade(then: impl FnOnce(&Kube, Registry, &str)) {
     };
     let cluster = Kube::declared(&spec(""));
     let kms = asked_for(&cluster.check(&[]), &registry, "seal", "args: [pkcs11]");
+    let kms = plugins::pinned_by_digest(&kms, &registry, "seal");
     cluster.declare(&spec(&kms));
     give_login(&cluster, &registry);
     cluster.kubectl(&["create", "secret", "generic", "files", "--from-literal=pin=1234"]);
@@ -54,6 +55,7 @@ fn after_the_upgrade(then: impl FnOnce(&Kube, Registry, &str)) {
     let refused = upgrade();
     assert!(refused.code == Some(5) && refused.stderr.contains(MOUNT), "{refused:#?}");
     let auth = asked_for(&refused, &registry, "backend", "env: [VERSION=v1.0.0]");
+    let auth = plugins::pinned_by_digest(&auth, &registry, "backend");
     cluster.declare(&spec(&format!("{kms}, {auth}")));
     let (upgraded, answers) = logging_in(&access, upgrade);
     assert_eq!(upgraded.code, Some(0), "{upgraded:#?}\n{}", cluster.all_there_is());

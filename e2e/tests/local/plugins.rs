@@ -64,6 +64,7 @@ fn a_seal_and_an_auth_method_become_plugins_in_2_7_and_no_login_fails() {
     );
     declare(&home, "version: 2.7.2", &[], &seal);
     let kms = asked_for(&run(&home, "check"), &registry, "seal", "args: [gcpckms]");
+    let kms = plugins::pinned_by_digest(&kms, &registry, "seal");
     declare(&home, "version: 2.6.2", &[&kms], &seal);
     let mut cluster = Cluster::from_parts(home, &FILE);
     let (home, access) = (cluster.home(), cluster.access());
@@ -119,6 +120,8 @@ pub(crate) fn a_plugin_version_is_rolled_out_or_back_and_an_unused_one_is_remove
     refused(&said, 1, "has no earlier version to roll back to");
     assert_eq!(versions(&cluster.status().unwrap()), ["2.6.2"]);
     let _ = apply("2.7.2", &[&engine, &login("v1.0.0", "")]).0.done();
+    // Reloading this mount stops the process that it shares with the mount that clients use.
+    let _ = ask(&access, Method::POST, "sys/auth/another", &json!({"type": "radius"}));
 
     let (said, answers) = apply("2.7.2", &[&engine, &login("v1.0.1", "with-data")]);
     refused(&said, 1, "fails at team/auth/corp (radius auth), and was rolled back");

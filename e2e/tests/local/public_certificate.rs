@@ -18,9 +18,12 @@ fn brought_up(authority: &Authority, challenge: &str, encrypted: bool) -> Cluste
     std::fs::set_permissions(&key, Permissions::from_mode(0o600)).unwrap();
     let ownership = format!("ownership: {{encryptionKeyFile: {}}}, ", key.display());
     let ownership = if encrypted { ownership } else { String::new() };
+    // The ACME server must connect for http-01, so that cluster has an address for other machines.
+    let listen = format!("listenAddress: {}", exposed(&home));
+    let listen = if challenge == "http-01" { listen } else { String::new() };
     let document = format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\nspec:\n  \
-         servers: {{replicas: 1}}\n  certificates: {{public: {}}}\n  \
+         servers: {{replicas: 1}}\n  ingress: {{{listen}}}\n  certificates: {{public: {}}}\n  \
          dns: {{zone: example.test, policy: sync, {ownership}provider: {}}}\n",
         authority.pebble.issuer(challenge),
         authority.bind.provider()
@@ -32,6 +35,11 @@ fn brought_up(authority: &Authority, challenge: &str, encrypted: bool) -> Cluste
         holds("PublicCertificate") && holds("NamesPublished")
     });
     cluster
+}
+
+/// Returns an address of this home that a cluster with one server does not use.
+fn exposed(home: &Home) -> Ipv4Addr {
+    Ipv4Addr::from_bits(home.address().to_bits() + 2)
 }
 
 /// Resolves the proxy's address in the zone.
@@ -159,7 +167,12 @@ fn acme_with_http01_publishes_the_record_first() {
     let authority = Authority::start(IpAddr::V4(Ipv4Addr::LOCALHOST));
     let cluster = brought_up(&authority, "http-01", false);
     a_client_without_cluster_configuration_is_served(&cluster, &authority);
-    let port = SocketAddr::new(cluster.home().address().into(), authority.pebble.http_port);
+    let exposed = exposed(cluster.home());
+    assert_eq!(address(&cluster, &authority).ip(), exposed);
+    let by_address =
+        format!("eval \"$(vaultyard env)\"; bao status -address=https://{exposed}:8200");
+    let _ = cluster.home().shell(&by_address).done();
+    let port = SocketAddr::new(exposed.into(), authority.pebble.http_port);
     assert!(std::net::TcpStream::connect(port).is_err(), "the port is open only for a proof");
 }
 

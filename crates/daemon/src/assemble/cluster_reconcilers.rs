@@ -59,7 +59,13 @@ impl ClusterReconcilers {
     ) -> Result<Self, Failure> {
         let (members, server_clients) =
             (watch::Sender::new(members), watch::Sender::new(server_clients(target_ports)?));
-        let ports = ports(target_ports, channels, members.subscribe(), server_clients.subscribe());
+        let ports = ports(
+            target_ports,
+            channels,
+            members.subscribe(),
+            server_clients.subscribe(),
+            proxy.clone(),
+        );
         let mut running = Running::new(target_ports.clock.clone());
         start_per_cluster(&ports, &mut running);
         let mut reconcilers = Self { running, ports, members, server_clients };
@@ -149,6 +155,7 @@ fn start_endpoint(
         _ => None,
     };
     let records = vec![wanted(&cluster.dns, target_ports.layout())];
+    let listen = target_ports.layout().exposed().unwrap_or(address);
     let ports = EndpointPorts {
         existing,
         store: Arc::new(LocalStore {
@@ -160,7 +167,7 @@ fn start_endpoint(
             address,
             host: host.clone(),
         }),
-        http_solver: &|acme| Arc::new(HttpChallenges::new((address.ip(), acme.http_port).into())),
+        http_solver: &|acme| Arc::new(HttpChallenges::new((listen.ip(), acme.http_port).into())),
         desired: watch::channel(Desired { records, ..Desired::default() }).1,
         // A single name never has enough deletions to need approval.
         approved: watch::channel(None).1,
@@ -176,6 +183,7 @@ fn ports(
     channels: &Channels,
     members: watch::Receiver<Members>,
     server_clients: watch::Receiver<AllWays>,
+    proxy: Handle,
 ) -> Ports {
     let TargetPorts { prepared, key_storage, launcher, session, .. } = target_ports;
     let (cluster, paths) = (target_ports.cluster(), target_ports.paths());
@@ -203,6 +211,7 @@ fn ports(
         record: RootRecord::new(paths.root_tokens()),
         root_token: watch::Sender::new(None),
         plugins: Arc::new(LocalSite {
+            proxy,
             paths: paths.clone(),
             launcher: launcher.clone(),
             cluster: channels.cluster.subscribe(),
@@ -219,7 +228,7 @@ fn ports(
 
 /// Returns the DNS record that points to the proxy.
 fn wanted(dns: &Dns, layout: &Layout) -> Wanted {
-    let address = layout.proxy.ip();
+    let address = layout.advertised();
     Wanted {
         name: RecordName::from_host(&dns.host),
         kind: if address.is_ipv4() { RecordKind::A } else { RecordKind::Aaaa },

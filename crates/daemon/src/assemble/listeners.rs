@@ -44,7 +44,7 @@ impl Listeners {
         let (cluster, layout) = (target_ports.cluster(), target_ports.layout());
         let records = Records::new(&names::facts(cluster, layout, None)).map_err(bad_input)?;
         let serial = names::first_serial(target_ports.clock.now());
-        let Sockets { proxy: listener, names } =
+        let Sockets { proxy: listener, exposed, names } =
             sockets.duplicate().map_err(cannot("duplicate", "the listening sockets"))?;
         let dns = vaultyard_dns::Server::new(names, records, serial)
             .map_err(cannot("serve DNS on", layout.dns.to_string()))?;
@@ -56,6 +56,7 @@ impl Listeners {
         let by_host = Arc::new(ByHost::new(cluster.dns.host.clone(), public.clone()));
         let parts = proxy::Parts {
             listener,
+            exposed,
             config: config(cluster, layout, target_ports.certificate_header().parse().ok()),
             certificate: by_host.clone(),
             trust: target_ports.trust.clone(),

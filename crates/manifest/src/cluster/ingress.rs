@@ -1,7 +1,7 @@
 //! Converts `spec.ingress` and `spec.monitoring` to the model.
 
 use vaultyard_model::cluster::{
-    self, Collector, Front, GoogleLoadBalancer, GoogleName, Guarded, Network, RouteKind,
+    self, Collector, Exposure, Front, GoogleLoadBalancer, GoogleName, Guarded, Network, RouteKind,
 };
 
 use super::{optional, values};
@@ -10,7 +10,10 @@ use crate::scalar::Misread;
 
 pub(super) fn ingress(ingress: &Ingress) -> Result<cluster::Ingress, Misread> {
     let proxy: &Proxy = &ingress.proxy;
+    let advertised = optional(&ingress.advertise_address)?;
     Ok(cluster::Ingress {
+        exposure: optional(&ingress.listen_address)?
+            .map(|listen| Exposure { listen, advertised: advertised.unwrap_or(listen.ip()) }),
         proxy: cluster::Proxy {
             max_in_flight: proxy.max_in_flight,
             hold: proxy.hold.value()?,

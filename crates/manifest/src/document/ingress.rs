@@ -1,6 +1,7 @@
 //! Document types for `spec.ingress`.
 
 use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use schemars::JsonSchema;
@@ -17,6 +18,16 @@ use crate::scalar::FormattedString;
 pub(crate) struct Ingress {
     /// Vaultyard's own proxy, which sends requests to the leader and holds them during a leader change.
     pub(crate) proxy: Proxy,
+    /// The address at which the proxy serves other machines, as `IP` (port 8200) or `IP:PORT`. The proxy also keeps its
+    /// loopback address. `http-01` challenges are served on the same IP address.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-support" = "local", "x-vaultyard-default" = "loopback only"))]
+    pub(crate) listen_address: Option<FormattedString<SocketAddr>>,
+    /// The IP address at which other machines reach `listenAddress`. It is published in the DNS record of
+    /// `spec.dns.host`, and added to the proxy's certificate from the private CA.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-support" = "local", "x-vaultyard-default" = "the IP address of listenAddress"))]
+    pub(crate) advertise_address: Option<FormattedString<IpAddr>>,
     /// The class of an Ingress in front of the proxy, for `spec.dns.host`.
     ///
     /// Vaultyard adds the required controller settings (TLS to the proxy, timeouts above `proxy.hold`, no retries) for

@@ -22,9 +22,10 @@ pub(crate) struct Plugin {
     /// The plugin version. Changing it rolls the plugin out.
     #[schemars(extend("x-vaultyard-stand-in" = "v1.0.0"))]
     pub(crate) version: FormattedString<Version>,
-    /// The checksum of the plugin binary, not of its image.
-    #[schemars(extend("x-vaultyard-stand-in" = "abababababababababababababababababababababababababababababababab"))]
-    pub(crate) sha256sum: FormattedString<Checksum>,
+    /// The checksum of the plugin binary, not of its image. Required unless `image` has a digest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "none"))]
+    pub(crate) sha256sum: Option<FormattedString<Checksum>>,
     /// The image that contains the binary. Without a tag or digest, `version` is used as the tag.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
@@ -35,7 +36,7 @@ pub(crate) struct Plugin {
     pub(crate) file: Option<FormattedString<PathBuf>>,
     /// The name of the binary in the image.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-vaultyard-default" = "the file that matches sha256sum"))]
+    #[schemars(extend("x-vaultyard-default" = "the file that matches sha256sum, or else the entrypoint"))]
     pub(crate) binary_name: Option<FormattedString<Label>>,
     /// Fetch the image without TLS.
     #[serde(default)]

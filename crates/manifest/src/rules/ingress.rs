@@ -1,6 +1,7 @@
 //! Validation rules for `spec.ingress`.
 
 use vaultyard_model::cluster::{FrontTls, ObjectName, RouteKind};
+use vaultyard_model::layout::is_loopback_port;
 
 use super::{Rule, Rules};
 use crate::cluster;
@@ -8,6 +9,8 @@ use crate::document::Ingress;
 use crate::finding::Problem;
 use crate::node::{Node, field};
 
+const LISTEN: &str = "spec.ingress.listenAddress";
+const ADVERTISE: &str = "spec.ingress.advertiseAddress";
 const CLASS: &str = "spec.ingress.className";
 const GATEWAY_API: &str = "spec.ingress.gatewayApi";
 const TLS: &str = "spec.ingress.tls";
@@ -20,6 +23,7 @@ const PROXY_PROTOCOL: &str = "spec.ingress.proxy.proxyProtocol";
 impl Rules<'_, '_> {
     pub(super) fn ingress(&mut self, ingress: &Ingress) {
         self.proxy_protocol(ingress);
+        self.exposure(ingress);
         self.annotations();
         if ingress.class_name.is_some() && ingress.gateway_api.is_some() {
             let hint = "keep one of them";
@@ -45,6 +49,27 @@ impl Rules<'_, '_> {
         if matches!((&way, &tls), (RouteKind::Ingress { .. }, FrontTls::Passthrough)) {
             let hint = "use gatewayApi, or no Ingress: the proxies' Service passes TLS through";
             self.broken(Rule::PassthroughOfIngress, &[PASSTHROUGH, CLASS], hint);
+        }
+    }
+
+    fn exposure(&mut self, ingress: &Ingress) {
+        let is_advertised = ingress.advertise_address.is_some();
+        match ingress.listen_address.as_ref().map(|it| it.value()) {
+            None if is_advertised => {
+                let hint = "set it to an address of this machine";
+                self.broken(Rule::AdvertisedButClosed, &[ADVERTISE, LISTEN], hint);
+            }
+            Some(Ok(listen)) if listen.ip().is_unspecified() => {
+                if is_loopback_port(listen.port()) {
+                    let hint =
+                        "use one address of this machine, or another port, such as 0.0.0.0:8443";
+                    self.broken(Rule::LoopbackPort { port: listen.port() }, &[LISTEN], hint);
+                } else if !is_advertised {
+                    let hint = "set it to the IP address that clients connect to";
+                    self.broken(Rule::NothingToAdvertise, &[LISTEN, ADVERTISE], hint);
+                }
+            }
+            _ => {}
         }
     }
 

@@ -24,8 +24,15 @@ impl Rules<'_, '_> {
         for (number, plugin) in servers.plugins.iter().enumerate() {
             let mut before = servers.plugins.iter().take(number);
             let is_set = |it: &String| it.split_once('=').is_some_and(|it| is_variable(it.0));
+            // An invalid reference has already been reported.
+            let has_digest =
+                plugin.image.as_ref().map(|it| it.value().map(|it| it.digest().is_some()));
+            let is_pinned =
+                plugin.sha256sum.is_some() || has_digest.is_some_and(|it| it.unwrap_or(true));
             let (why, hint) = if plugin.image.is_some() == plugin.file.is_some() {
                 ("must have exactly one source", "set either image or file")
+            } else if !is_pinned {
+                ("must be pinned", "set sha256sum, or add @sha256:DIGEST to its image")
             } else if before.any(|it| (it.r#type, &it.name) == (plugin.r#type, &plugin.name)) {
                 (
                     "can have only one version at a time",

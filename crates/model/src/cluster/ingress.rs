@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use super::{Page, Proxy};
@@ -14,6 +15,18 @@ pub struct Ingress {
     pub proxy: Proxy,
     /// The Ingress or Gateway in front of the proxy. If `None`, clients use the proxy's Service.
     pub front: Option<Front>,
+    /// The address at which a local cluster serves other machines, if it does.
+    pub exposure: Option<Exposure>,
+}
+
+/// The addresses at which a local cluster serves other machines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Exposure {
+    /// Where the proxy listens in addition to its loopback address. HTTP-01 challenges are served on the same IP
+    /// address.
+    pub listen: SocketAddr,
+    /// The address in the DNS record and in the proxy's certificate.
+    pub advertised: IpAddr,
 }
 
 /// An Ingress or a Gateway.

@@ -317,6 +317,11 @@ impl ImageReference {
         self.0.split('/').next().unwrap_or_default()
     }
 
+    /// Returns the digest that pins the image, if there is one.
+    pub fn digest(&self) -> Option<&str> {
+        self.0.split_once('@').map(|(_, digest)| digest)
+    }
+
     /// Returns the full reference, adding this tag unless it already has a tag or digest.
     pub fn or_tagged(&self, tag: &str) -> String {
         let has_one = self.0.rsplit('/').next().is_some_and(|last| last.contains(':'));

@@ -1,5 +1,6 @@
 //! Server plugins: auth methods, secrets engines, databases and seals.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
@@ -15,14 +16,28 @@ pub struct Plugin {
     pub name: PluginName,
     /// The plugin version.
     pub version: Version,
-    /// The checksum of the binary.
-    pub checksum: Checksum,
+    /// What guarantees that the binary is the declared one.
+    pub pin: PluginPin,
     /// The source of the binary.
     pub source: PluginSource,
     /// The command-line arguments.
     pub arguments: Vec<String>,
     /// The environment variables, each as `NAME=value`.
     pub environment: Vec<String>,
+}
+
+/// The value that identifies a plugin binary.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PluginPin {
+    /// The checksum of the binary.
+    Binary(Checksum),
+    /// The digest of its image.
+    Image {
+        /// The digest, as `sha256:HEX`.
+        digest: String,
+        /// The checksum of the binary, which is known once it has been fetched.
+        fetched: Option<Checksum>,
+    },
 }
 
 /// A plugin type.
@@ -75,11 +90,36 @@ impl Plugin {
         format!("v{}", self.version)
     }
 
+    /// Returns the checksum of the binary, if it is known.
+    pub fn checksum(&self) -> Option<&Checksum> {
+        match &self.pin {
+            PluginPin::Binary(checksum) => Some(checksum),
+            PluginPin::Image { fetched, .. } => fetched.as_ref(),
+        }
+    }
+
+    /// Returns the plugin with the checksum that was recorded when it was fetched. The keys are [files](Self::file).
+    #[must_use]
+    pub fn completed(&self, checksums: &BTreeMap<String, String>) -> Self {
+        let mut plugin = self.clone();
+        if let PluginPin::Image { fetched, .. } = &mut plugin.pin {
+            *fetched = checksums.get(&self.file()).and_then(|it| Checksum::new(it));
+        }
+        plugin
+    }
+
     /// Returns the binary's name in the plugin directory. The catalog does not report an entry's environment, so the
     /// name hashes everything that is registered. Catalogs store these names, so the format must not change.
     pub fn file(&self) -> String {
         let lists = [&self.arguments, &self.environment].map(|list| list.join("\0"));
-        let all = [self.checksum.as_str(), &lists[0], &lists[1]].join("\n");
+        let pin = match (&self.pin, &self.source) {
+            (PluginPin::Binary(checksum), _) => checksum.to_string(),
+            (PluginPin::Image { digest, .. }, PluginSource::Image { file: Some(file), .. }) => {
+                format!("{digest}/{file}")
+            }
+            (PluginPin::Image { digest, .. }, _) => digest.clone(),
+        };
+        let all = [pin.as_str(), &lists[0], &lists[1]].join("\n");
         // FNV-1a. The checksum itself is verified separately.
         let mix = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3);
         let hash = all.bytes().fold(0xcbf2_9ce4_8422_2325, mix);
@@ -92,7 +132,7 @@ impl Plugin {
             kind: self.kind,
             name: self.name.to_string(),
             version: self.tag(),
-            checksum: self.checksum.to_string(),
+            checksum: self.checksum().map(ToString::to_string).unwrap_or_default(),
             file: self.file(),
         }
     }
@@ -116,6 +156,9 @@ impl PluginKind {
         let image = match (self, name) {
             (Self::Secret, "openldap") => "secrets-ldap".to_owned(),
             (Self::Secret, _) => format!("secrets-{name}"),
+            (Self::Kms, "gcpckms") => "kms-gcp".to_owned(),
+            (Self::Kms, "awskms") => "kms-aws".to_owned(),
+            (Self::Kms, "azurekeyvault") => "kms-azure".to_owned(),
             _ => format!("{self}-{name}"),
         };
         format!(

@@ -43,6 +43,7 @@ pub fn paths() -> Paths {
         certificate_authority: run("ca.pem"),
         admin_socket: run("admin.sock"),
         plugins: None,
+        plugin_checksums: [].into(),
     }
 }
 

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{
     AwsKey, AwsRegion, Checksum, Encryption, GoogleKey, ImageReference, Plugin, PluginKind,
-    PluginName, PluginSource,
+    PluginName, PluginPin, PluginSource,
 };
 
 use self::cases::{acting_as, keys_at_google, published, sealed, snapshots_at_google};
@@ -109,7 +109,7 @@ fn the_servers_read_the_mirror_only_if_a_plugin_is_there() {
             kind: PluginKind::Auth,
             name: PluginName::new("aws").unwrap(),
             version: cluster.servers.version.clone(),
-            checksum: Checksum::new(&"0".repeat(64)).unwrap(),
+            pin: PluginPin::Binary(Checksum::new(&"0".repeat(64)).unwrap()),
             source: PluginSource::Image { name: name.unwrap(), file: None, plain_http: false },
             arguments: Vec::new(),
             environment: Vec::new(),

@@ -1,21 +1,25 @@
-//! Finds a plugin binary by its checksum. Nothing is unpacked by name, so paths in an image cannot escape.
+//! Finds a plugin binary by its checksum, or by its name in an image that is pinned by digest.
+//! Nothing is unpacked by name, so paths in an image cannot escape.
 
 use std::cmp::Reverse;
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
 
+use serde::Deserialize;
 use tokio::task::{JoinError, spawn_blocking};
 use vaultyard_images::inventory::{LayerError, each_file};
 use vaultyard_model::cluster::Checksum;
 use vaultyard_registry::copy::layer_channel;
 use vaultyard_registry::digest::Digesting;
-use vaultyard_registry::manifest::{Descriptor, Index, Manifest};
+use vaultyard_registry::manifest::{Index, Manifest};
 use vaultyard_registry::store::{Feed, Image, StoreError};
 
 /// The size limit of a binary in MiB. It is written to the server's data volume.
 const LARGEST_MIB: u64 = 512;
 /// The number of non-matching files that an error lists.
 const NAMED: usize = 2;
+/// The size limit of an image's configuration, in bytes.
+const LARGEST_CONFIGURATION: u64 = 4 << 20;
 
 /// The reason why the binary was not found.
 #[derive(Debug, thiserror::Error)]
@@ -30,25 +34,29 @@ pub(super) enum SearchError {
     NoImage(#[from] serde_json::Error),
     #[error(transparent)]
     Thread(#[from] JoinError),
-    #[error("its image has no Linux file, or none that matches binaryName")]
+    #[error("its image has no Linux file, or none that matches binaryName or its entrypoint")]
     NoFile,
+    #[error("its image has no entrypoint; set binaryName to the name of the binary")]
+    NoEntrypoint,
     #[error("sha256sum is {wanted}, but {found}; compare both with the publisher's checksum")]
     Other { wanted: Checksum, found: String },
 }
 
 /// The state of a search.
 pub(super) struct Search {
-    wanted: Checksum,
+    /// The declared checksum. Without one, the first file with the right name is the binary.
+    wanted: Option<Checksum>,
     /// The temporary file that holds the last candidate.
     room: File,
-    found: bool,
+    /// The checksum of the binary, once it is in `room`.
+    found: Option<String>,
     /// Descriptions of the largest non-matching files.
     others: Vec<(Reverse<u64>, String)>,
 }
 
 impl Search {
-    pub(super) fn new(wanted: Checksum, room: File) -> Self {
-        Self { wanted, room, found: false, others: Vec::new() }
+    pub(super) fn new(wanted: Option<Checksum>, room: File) -> Self {
+        Self { wanted, room, found: None, others: Vec::new() }
     }
 
     /// Compares one file's checksum with the expected one.
@@ -56,7 +64,8 @@ impl Search {
         self.room.set_len(0)?;
         self.room.rewind()?;
         let checksum = checksum(contents, &self.room)?;
-        self.found = checksum == self.wanted.as_str();
+        let is_wanted = self.wanted.as_ref().is_none_or(|it| it.as_str() == checksum);
+        self.found = is_wanted.then(|| checksum.clone());
         self.others
             .push((Reverse(self.room.stream_position()?), format!("{name:?} has {checksum}")));
         self.others.sort();
@@ -70,12 +79,24 @@ impl Search {
         image: &Image,
         only: Option<&str>,
     ) -> Result<Self, SearchError> {
-        for layer in layers(image).await? {
+        // The user's machine may have another architecture than the servers. A checksum selects the right file.
+        let own = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+        let architectures = if self.wanted.is_some() { vec!["amd64", "arm64"] } else { vec![own] };
+        let manifests = manifests(image, &architectures).await?;
+        let only = match (only, manifests.first()) {
+            (None, Some(manifest)) if self.wanted.is_none() => {
+                Some(entrypoint(image, manifest).await?)
+            }
+            _ => only.map(str::to_owned),
+        };
+        for layer in manifests.into_iter().flat_map(|it| it.layers.into_iter().rev()) {
             let (writer, reader) = layer_channel();
-            let only = only.map(|it| last_part(it).to_owned());
+            let only = only.as_deref().map(|it| last_part(it).to_owned());
             let searched = spawn_blocking(move || {
                 each_file(reader, |name, contents| {
-                    if !self.found && only.as_ref().is_none_or(|only| last_part(name) == only) {
+                    if self.found.is_none()
+                        && only.as_ref().is_none_or(|only| last_part(name) == only)
+                    {
                         self.look(name, contents)?;
                     }
                     Ok::<_, SearchError>(())
@@ -83,48 +104,64 @@ impl Search {
                 Ok::<_, SearchError>(self)
             });
             let mut feed = Feed::new(&image.store, &layer, vec![writer]);
-            while !searched.is_finished() && feed.next(usize::MAX).await?.is_some() {}
+            // The layer's digest is verified at its end, which may follow the end of the archive.
+            feed.finish().await?;
             drop(feed);
             self = searched.await??;
-            if self.found {
+            if self.found.is_some() {
                 break;
             }
         }
         Ok(self)
     }
 
-    /// Returns the binary, if it was found.
-    pub(super) fn end(self) -> Result<File, SearchError> {
+    /// Returns the binary and its checksum, if it was found.
+    pub(super) fn end(self) -> Result<(File, String), SearchError> {
         let others: Vec<_> = self.others.into_iter().map(|(_, said)| said).collect();
-        match (self.found, others.is_empty()) {
-            (true, _) => Ok(self.room),
-            (false, true) => Err(SearchError::NoFile),
-            (false, false) => {
-                Err(SearchError::Other { wanted: self.wanted, found: others.join(" and ") })
+        match (self.found, self.wanted) {
+            (Some(checksum), _) => Ok((self.room, checksum)),
+            (None, Some(wanted)) if !others.is_empty() => {
+                Err(SearchError::Other { wanted, found: others.join(" and ") })
             }
+            (None, _) => Err(SearchError::NoFile),
         }
     }
 }
 
-/// Returns the layers for both server architectures, topmost first. The user's machine may have another architecture
-/// than the servers, and the checksum selects the right file.
-async fn layers(image: &Image) -> Result<Vec<Descriptor>, SearchError> {
-    let parse_layers = |bytes: &[u8]| {
-        serde_json::from_slice(bytes).map(|it: Manifest| it.layers.into_iter().rev())
-    };
+/// Returns the image's manifests for Linux on these architectures.
+async fn manifests(image: &Image, architectures: &[&str]) -> Result<Vec<Manifest>, SearchError> {
     let (_, bytes) = image.resolve().await?;
     let Ok(index) = serde_json::from_slice::<Index>(&bytes) else {
-        return Ok(parse_layers(&bytes)?.collect());
+        return Ok(vec![serde_json::from_slice(&bytes)?]);
     };
     let mut all = Vec::new();
-    for architecture in ["amd64", "arm64"] {
+    for architecture in architectures {
         let found =
-            index.images().find(|(_, it)| it.os == "linux" && it.architecture == architecture);
+            index.images().find(|(_, it)| it.os == "linux" && it.architecture == *architecture);
         if let Some((listed, _)) = found {
-            all.extend(parse_layers(&image.store.manifest(&listed.digest).await?.1)?);
+            all.push(serde_json::from_slice(&image.store.manifest(&listed.digest).await?.1)?);
         }
     }
     Ok(all)
+}
+
+/// Returns the program that the image runs. OpenBao's own downloader makes the same choice
+/// (helper/pluginutil/oci/downloader.go).
+async fn entrypoint(image: &Image, manifest: &Manifest) -> Result<String, SearchError> {
+    #[derive(Deserialize)]
+    struct Configuration {
+        config: Option<Process>,
+    }
+    #[derive(Deserialize)]
+    #[serde(rename_all = "PascalCase")]
+    struct Process {
+        entrypoint: Option<Vec<String>>,
+        cmd: Option<Vec<String>>,
+    }
+    let bytes = image.store.small_blob(&manifest.config, LARGEST_CONFIGURATION).await?;
+    let process = serde_json::from_slice::<Configuration>(&bytes)?.config;
+    let words = process.into_iter().flat_map(|it| [it.entrypoint, it.cmd]);
+    words.flatten().flatten().next().ok_or(SearchError::NoEntrypoint)
 }
 
 fn last_part(path: &str) -> &str {

@@ -1,6 +1,7 @@
 //! Reconciles the plugin catalog and mounts with `spec.servers.plugins`. Only the leader runs plugins for mounts, but
 //! any server may be the next leader, so nothing changes until every server has the binaries.
 
+mod pause;
 mod steps;
 
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use vaultyard_plan::holds::Holds;
 use vaultyard_plan::plugins::Step;
 use vaultyard_vault::{Authorised, Client};
 
+use self::pause::Pauses;
 pub use self::steps::{PluginError, observe};
 use super::Ports;
 
@@ -30,6 +32,13 @@ const AGAIN: Duration = Duration::from_secs(1);
 /// The number of consecutive failures that is too high to be caused by a leader election.
 const TRIES: u32 = 30;
 const LOGIN: Duration = Duration::from_secs(5);
+/// The longest time that requests are held for reloads.
+const LONGEST_PAUSE: Duration = Duration::from_secs(10);
+/// How long requests in flight can delay a reload.
+pub const IN_FLIGHT: Duration = Duration::from_secs(2);
+
+/// Holds clients' requests in the proxies until it is dropped.
+pub type Held = Box<dyn Send + Sync>;
 
 /// The reconciler's inputs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,17 +52,22 @@ pub struct Situation {
 }
 
 /// The target that runs the servers.
+#[async_trait]
 pub trait Site: Send + Sync {
     /// Returns the current inputs, or `None` if the cluster has never had a plugin.
     fn situation(&self) -> Option<Situation>;
 
     /// Returns a client for this server that presents the administrator's certificate.
     fn administrator(&self, server: &ServerName) -> Option<Arc<Client>>;
+
+    /// Makes the proxies hold new requests, and waits for those in flight.
+    async fn hold_requests(&self) -> Held;
 }
 
 /// The reconciler for plugins.
 pub(super) struct PluginReconciler {
     site: Arc<dyn Site>,
+    longest_pause: Duration,
     holds: watch::Receiver<Holds>,
     /// Why the catalog and the mounts are left unchanged.
     paused: Option<String>,
@@ -70,6 +84,8 @@ pub(super) fn build(ports: &Ports) -> (PluginReconciler, watch::Receiver<u64>) {
     let (site, given_up) = (ports.plugins.clone(), BTreeMap::new());
     let reconciler = PluginReconciler {
         site,
+        // The proxies fail a request that has waited for `hold`.
+        longest_pause: LONGEST_PAUSE.min(ports.cluster.ingress.proxy.hold / 2),
         holds: ports.holds.clone(),
         paused: None,
         looked: None,
@@ -141,7 +157,8 @@ impl PluginReconciler {
                 ));
             }
             for step in due {
-                let Some(refusal) = steps::execute(leader, &step).await? else { continue };
+                let pauses = Pauses::new(&*self.site, self.longest_pause);
+                let Some(refusal) = steps::execute(leader, &step, pauses).await? else { continue };
                 if refusal.at_mount {
                     self.given_up.insert(refusal.file.clone(), refusal.why.clone());
                 }

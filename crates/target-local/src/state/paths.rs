@@ -292,6 +292,7 @@ impl ServerFolder {
             certificate_authority: self.text("ca.pem"),
             admin_socket: self.text("admin.sock"),
             plugins: self.plugins().map(|folder| folder.display().to_string()),
+            plugin_checksums: vaultyard_durable::checksums::recorded(&self.plugins),
         }
     }
 }

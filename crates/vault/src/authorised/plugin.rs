@@ -66,7 +66,7 @@ impl Authorised<'_> {
     pub async fn register(&self, name: &str, plugin: &Plugin) -> Result<(), CallError> {
         let body = json!({
             "command": plugin.file(),
-            "sha256": plugin.checksum.as_str(),
+            "sha256": plugin.registered().checksum,
             "version": plugin.tag(),
             "args": plugin.arguments,
             "env": plugin.environment,
@@ -111,7 +111,8 @@ impl Authorised<'_> {
         self.ask(tune.json(&json!({"plugin_version": version}))?).await.map(drop)
     }
 
-    /// Reloads a mount's plugin and checks that it responds. Requests to the mount block meanwhile.
+    /// Reloads a mount's plugin and checks that it responds. This stops the process that all mounts of the plugin
+    /// share, so their requests can fail meanwhile.
     ///
     /// # Errors
     /// [`CallError`]. The mount may be broken afterwards.

@@ -37,6 +37,12 @@ pub(crate) fn ready(
         format!("  DNS      {names}"),
         format!("  State    {}", known.state.paths().root().display()),
     ];
+    let exposure = known.layout.exposure.iter();
+    lines.extend(
+        exposure.map(|it| {
+            format!("  Network  listens on {}, advertised as {}", it.listen, it.advertised)
+        }),
+    );
     let certificate = pending("PublicCertificate");
     lines.extend(certificate.map(|why| format!("  TLS      no public certificate yet: {why}")));
     lines.extend(condition("KeyBesideData").map(|it| format!("  Keys     {}", it.message)));

@@ -7,6 +7,7 @@ use vaultyard_model::port::server::CallError;
 use vaultyard_plan::plugins::{Delivery, Seen, Step, TRIAL};
 use vaultyard_vault::{Authorised, Unseen};
 
+use super::pause::Pauses;
 use crate::faults;
 
 /// An error that leaves the state of the plugins unknown.
@@ -52,9 +53,10 @@ pub async fn observe(leader: Authorised<'_>) -> Result<Seen, PluginError> {
 pub(super) async fn execute(
     leader: Authorised<'_>,
     step: &Step<'_>,
+    pauses: Pauses<'_>,
 ) -> Result<Option<Refusal>, PluginError> {
     match step {
-        Step::Deliver(delivery) => return deliver(leader, delivery).await,
+        Step::Deliver(delivery) => return deliver(leader, delivery, pauses).await,
         Step::EndTrial(entry) => end_trial(leader, entry).await?,
         Step::Remove(entry) => {
             leader.deregister(entry).await?;
@@ -67,6 +69,7 @@ pub(super) async fn execute(
 async fn deliver(
     leader: Authorised<'_>,
     delivery: &Delivery<'_>,
+    mut pauses: Pauses<'_>,
 ) -> Result<Option<Refusal>, PluginError> {
     let Delivery { plugin, register, mounts, former } = delivery;
     let refusal = |what: String, error: CallError, at_mount| {
@@ -82,15 +85,18 @@ async fn deliver(
         step("register", leader.register(plugin.name.as_str(), plugin)).await?;
     }
     for (number, mount) in mounts.iter().enumerate() {
-        let Err(error) = switch(leader, mount, &plugin.tag()).await else { continue };
+        let Err(error) = pauses.during(switch(leader, mount, &plugin.tag())).await else {
+            continue;
+        };
         // If the server failed rather than the plugin, this fails too.
-        roll_back(leader, delivery, &mounts[..=number]).await?;
+        pauses.during(roll_back(leader, delivery, &mounts[..=number])).await?;
         let outcome = match delivery.rollback_path(mount) {
             Some(_) => "and was rolled back",
             None => "which has no earlier version to roll back to",
         };
         return refusal(format!("fails at {mount}, {outcome}"), error, true);
     }
+    drop(pauses);
     for entry in former {
         leader.deregister(entry).await?;
     }
