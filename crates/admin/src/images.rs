@@ -122,7 +122,9 @@ async fn look_up(images: &ImageOptions, tagged: &str) -> Option<Remote> {
 }
 
 fn named(given: &Option<String>, whose: &str, flag: &str) -> Result<String, Failure> {
-    given.clone().filter(|text| !text.is_empty()).ok_or_else(|| {
+    // Kubernetes does not accept the prefix.
+    let given = given.as_deref().map(|text| text.trim_start_matches("docker://").to_owned());
+    given.filter(|text| !text.is_empty()).ok_or_else(|| {
         Failure::text(Kind::BadInput, format!("no image is specified for {whose}"))
             .hint(format!("specify it by digest: {flag} REPOSITORY@sha256:DIGEST"))
     })

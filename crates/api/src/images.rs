@@ -13,6 +13,8 @@ pub struct MirroredImage {
     pub platforms: Vec<String>,
     /// The digests of the signatures, attestations and SBOMs that were copied with it.
     pub companions: Vec<String>,
+    /// The digests of the index's signatures, attestations and SBOMs that `--platform` left behind.
+    pub dropped_companions: Vec<String>,
     /// The number of bytes uploaded.
     pub sent_bytes: u64,
     /// The number of bytes skipped because the target already had them.

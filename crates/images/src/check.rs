@@ -17,7 +17,6 @@ use crate::signature::{self, KeyError, PublicKey};
 use crate::vex::{self, NoStatements, Statement};
 use vaultyard_registry::digest::Digest;
 use vaultyard_registry::manifest::Manifest;
-use vaultyard_registry::name::Version;
 use vaultyard_registry::store::{Store, StoreError};
 
 pub use program::check_program;
@@ -130,11 +129,7 @@ async fn signatures(
     image: Digest,
 ) -> Result<Vec<(Manifest, Vec<Vec<u8>>)>, StoreError> {
     let mut manifests = Vec::new();
-    match store.resolve(Some(&Version::Tag(signature::tag(image), None))).await {
-        Ok((_, bytes)) => manifests.push(bytes),
-        Err(StoreError::Missing { .. }) => {}
-        Err(error) => return Err(error),
-    }
+    manifests.extend(store.find_tag(&signature::tag(image)).await?.map(|(_, bytes)| bytes));
     // Do not filter by the listed type, which can differ from the manifest's, as in cosign's own lists.
     for listed in store.referrers(&image).await? {
         manifests.push(store.manifest(&listed.digest).await?.1);

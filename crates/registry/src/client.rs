@@ -8,6 +8,7 @@ mod host;
 mod lists;
 mod manifests;
 mod open_uploads;
+mod proxy;
 mod referrers;
 mod time_limit;
 mod token;
@@ -23,6 +24,7 @@ use vaultyard_model::chain;
 pub(crate) use download::Download;
 use host::Host;
 use open_uploads::OpenUploads;
+use proxy::Proxies;
 pub(crate) use referrers::{Belonging, fallback_tag};
 
 use crate::logins::Logins;
@@ -70,6 +72,7 @@ struct Shared {
     settings: Settings,
     http: reqwest::Client,
     logins: Arc<dyn Logins>,
+    proxies: Arc<Proxies>,
     hosts: Mutex<BTreeMap<String, Arc<Host>>>,
 }
 
@@ -82,12 +85,15 @@ pub struct Repository {
 }
 
 impl Registries {
-    /// Creates a client without sending any request.
+    /// Creates a client that uses the proxies of this process's environment, without sending any request.
     ///
     /// # Errors
     /// Fails if the CA certificates are invalid or the HTTPS client cannot be created.
     pub fn new(settings: Settings, logins: Arc<dyn Logins>) -> Result<Self, NoRegistries> {
+        let proxies = Arc::new(Proxies::new(|name| std::env::var(name).ok()));
+        let for_client = proxies.clone();
         let mut builder = reqwest::Client::builder()
+            .proxy(reqwest::Proxy::custom(move |url| for_client.select(url).cloned()))
             .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
             // Redirects are followed manually, so that credentials go only to the registry.
             .redirect(reqwest::redirect::Policy::none())
@@ -105,14 +111,15 @@ impl Registries {
         }
         let http = builder.build().map_err(|error| NoRegistries::Client(chain(&error)))?;
         let hosts = Mutex::default();
-        Ok(Self(Arc::new(Shared { settings, http, logins, hosts })))
+        Ok(Self(Arc::new(Shared { settings, http, logins, proxies, hosts })))
     }
 
     /// Returns a repository, such as `library/vault` on `docker.io`.
     pub fn repository(&self, host: &str, name: &str) -> Repository {
-        let Shared { settings, http, logins, hosts } = &*self.0;
+        let Shared { settings, http, logins, proxies, hosts } = &*self.0;
         let mut hosts = hosts.lock().unwrap_or_else(PoisonError::into_inner);
-        let new = || Arc::new(Host::new(host, settings, http.clone(), logins.clone()));
+        let new =
+            || Arc::new(Host::new(host, settings, http.clone(), logins.clone(), proxies.clone()));
         let host = hosts.entry(host.to_owned()).or_insert_with(new).clone();
         Repository { host, name: name.into(), uploads: OpenUploads(settings.uploads.clone()) }
     }

@@ -20,14 +20,14 @@ pub use receipt::{Progress, Receipt};
 
 use crate::digest::Digest;
 use crate::manifest::Platform;
-use crate::name::Version;
-use crate::store::{Image, StoreError};
+use crate::name::{Version, is_tag};
+use crate::store::{Image, Store, StoreError};
 
 /// The options for a copy.
 #[derive(Clone)]
 pub struct Options {
     /// The platforms to copy from an index, or all if empty. A single match is copied as a plain image. Several, or one
-    /// with attestations, get a filtered index with a new digest; the images keep theirs.
+    /// with attestations, get a filtered index with a new digest, unless nothing is left out. The images keep theirs.
     pub platforms: Vec<Platform>,
     /// Whether to copy signatures, attestations and SBOMs.
     pub companions: bool,
@@ -95,17 +95,23 @@ pub enum CopyError {
     },
 }
 
-/// Copies an image, or all images of an index. Skips content that the target has, and updates the tag last.
+/// Copies an image, or all images of an index. Skips content that the target has, and updates the tag last. A
+/// layout that is named without a tag gets the source's tag.
 ///
 /// # Errors
 /// Fails if the source has no matching image, a transfer fails, or the copy is stopped.
 pub async fn copy(source: &Image, target: &Image, options: &Options) -> Result<Receipt, CopyError> {
+    target.store.require_writable()?;
     let (found, bytes) = source.resolve().await?;
+    let original = found.digest;
     let (found, bytes) = platforms::choose(&source.store, found, bytes, &options.platforms).await?;
     let (tag, wanted) = match &target.version {
         Some(Version::Tag(tag, digest)) => (Some(tag.as_str()), *digest),
         Some(Version::Digest(digest)) => (None, Some(*digest)),
-        None => (None, None),
+        None => match &source.version {
+            Some(Version::Tag(tag, _)) if is_tag(tag) => (Some(tag.as_str()), None),
+            _ => (None, None),
+        },
     };
     if let Some(wanted) = wanted.filter(|wanted| *wanted != found.digest) {
         return Err(CopyError::OtherDigest { found: found.digest, wanted });
@@ -123,8 +129,13 @@ pub async fn copy(source: &Image, target: &Image, options: &Options) -> Result<R
         done = copying.tree(&found, Some(bytes.clone()), tree::Role::Image, 0) => done?,
         never = stop => match never {},
     }
-    if let Some(tag) = tag {
-        target.store.put_manifest(&found, &bytes, Some(tag)).await?;
+    copying.list_referrers().await?;
+    if options.companions && original != found.digest {
+        copying.note_dropped(&original).await?;
+    }
+    // A layout's index must list the image even if it has no tag.
+    if tag.is_some() || matches!(target.store, Store::Layout(_)) {
+        target.store.put_manifest(&found, &bytes, tag).await?;
     }
     Ok(copying.finish())
 }

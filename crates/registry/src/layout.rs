@@ -1,9 +1,12 @@
 //! Stores images in an OCI image layout, which is a directory or a tar archive of one
-//! (<https://github.com/opencontainers/image-spec/blob/main/image-layout.md>). Archives are only read.
+//! (<https://github.com/opencontainers/image-spec/blob/main/image-layout.md>). An archive from `docker save` is presented
+//! as a layout. Archives are only read.
 
 mod archive;
 mod blobs;
+mod docker;
 mod index;
+mod select;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,11 +18,14 @@ use archive::Archive;
 
 use crate::client::{Belonging, fallback_tag};
 use crate::digest::Digest;
-use crate::manifest::{Descriptor, Index};
+use crate::manifest::{Descriptor, Index, OCI_INDEX, OCI_MANIFEST};
+use crate::name::has_archive_ending;
 use crate::store::{Feed, StoreError, checked_manifest};
 
 /// The annotation that holds a tag (`annotations.md` in the specification).
 const TAG: &str = "org.opencontainers.image.ref.name";
+/// The annotation in which Docker and containerd store an image's full name.
+const FULL_NAME: &str = "io.containerd.image.name";
 
 /// An OCI image layout.
 #[derive(Clone)]
@@ -28,54 +34,30 @@ pub struct Layout(Arc<Shared>);
 struct Shared {
     path: PathBuf,
     archive: Option<Archive>,
+    /// Whether the path is an archive, or does not exist and is named like one.
+    is_read_only: bool,
     /// Held while `index.json` is changed.
     index: Mutex<()>,
 }
 
 impl Layout {
-    /// Opens an archive, or a directory that need not exist yet.
+    /// Opens an archive, or a directory that need not exist yet. `is_archive` forbids creating a directory.
     ///
     /// # Errors
-    /// [`StoreError::File`] when the archive cannot be read.
-    pub async fn open(path: &Path) -> Result<Self, StoreError> {
-        let is_file = tokio::fs::metadata(path).await.is_ok_and(|it| it.is_file());
-        let archive = if is_file { Some(Archive::open(path).await?) } else { None };
-        Ok(Self(Arc::new(Shared { path: path.to_owned(), archive, index: Mutex::default() })))
+    /// Fails if the path is a file but not an image archive.
+    pub async fn open(path: &Path, is_archive: bool) -> Result<Self, StoreError> {
+        let (archive, is_read_only) = match tokio::fs::metadata(path).await {
+            Ok(found) if found.is_dir() => (None, is_archive),
+            Ok(found) if found.is_file() => (Some(Archive::open(path).await?), true),
+            Ok(_) => return Err(no_layout(path, "it is not a regular file")),
+            Err(_) => (None, is_archive || has_archive_ending(path)),
+        };
+        let (path, index) = (path.to_owned(), Mutex::default());
+        Ok(Self(Arc::new(Shared { path, archive, is_read_only, index })))
     }
 
     pub(crate) fn place(&self) -> String {
         format!("oci:{}", self.0.path.display())
-    }
-
-    /// Returns the image with this tag or, without a tag, the only image.
-    pub(crate) async fn tagged(
-        &self,
-        tag: Option<&str>,
-    ) -> Result<(Descriptor, Bytes), StoreError> {
-        let index = self.index().await?;
-        let tag_of = |it: &Descriptor| it.annotations.get(TAG).cloned();
-        let found = match tag {
-            Some(tag) => index.manifests.iter().find(|it| tag_of(it).as_deref() == Some(tag)),
-            None => {
-                // Companions have no tag, or one derived from their image's digest.
-                let is_image = |it: &&Descriptor| {
-                    it.artifact_type.is_none()
-                        && !it.is_attestation()
-                        && !tag_of(it).is_some_and(|tag| tag.starts_with("sha256-"))
-                };
-                let mut images = index.manifests.iter().filter(is_image);
-                let first = images.next();
-                if images.any(|other| Some(other.digest) != first.map(|first| first.digest)) {
-                    let why = "it contains several; use oci:PATH:TAG".to_owned();
-                    return Err(self.odd("select an image", why));
-                }
-                first
-            }
-        };
-        let missing = || self.missing(tag.unwrap_or("image"));
-        let found = found.ok_or_else(missing)?;
-        let (manifest, bytes) = self.manifest(&found.digest).await?;
-        Ok((manifest, bytes))
     }
 
     pub(crate) async fn manifest(
@@ -91,7 +73,9 @@ impl Layout {
                 let listed = self.index().await?.manifests;
                 let listed = listed.into_iter().find(|it| it.digest == *digest);
                 let said = listed.map(|it| it.media_type);
-                let said = said.as_deref().unwrap_or(crate::manifest::OCI_MANIFEST);
+                let is_index = serde_json::from_slice::<Index>(&bytes).is_ok();
+                let said =
+                    said.as_deref().unwrap_or(if is_index { OCI_INDEX } else { OCI_MANIFEST });
                 checked_manifest(&self.place(), &bytes, Some(digest), Some(said))?
             }
             found => found?,
@@ -104,21 +88,29 @@ impl Layout {
         Ok(self.index().await?.manifests.iter().any(|listed| listed.digest == *digest))
     }
 
+    /// Stores a manifest that another one references. Only referrers are listed in `index.json`, because other tools
+    /// take each entry for an image.
+    pub(crate) async fn put_part(
+        &self,
+        manifest: &Descriptor,
+        bytes: &Bytes,
+    ) -> Result<(), StoreError> {
+        match Belonging::entry(manifest, bytes) {
+            Some(_) => self.put_manifest(manifest, bytes, None).await,
+            None => self.put_blob(&mut Feed::from_bytes(bytes.clone(), manifest)).await.map(drop),
+        }
+    }
+
     pub(crate) async fn put_manifest(
         &self,
         manifest: &Descriptor,
         bytes: &Bytes,
         tag: Option<&str>,
     ) -> Result<(), StoreError> {
-        self.must_be_folder()?;
-        let mut feed = Feed::from_bytes(bytes.clone(), manifest);
-        self.put_blob(&mut feed).await?;
-        let mut entry = manifest.clone();
-        if let Ok(belonging) = serde_json::from_slice::<Belonging>(bytes)
-            && belonging.subject.is_some()
-        {
-            entry = belonging.listed(manifest);
-        }
+        self.require_directory()?;
+        self.put_blob(&mut Feed::from_bytes(bytes.clone(), manifest)).await?;
+        let mut entry =
+            Belonging::entry(manifest, bytes).map_or_else(|| manifest.clone(), |it| it.1);
         entry.annotations.remove(TAG);
         entry.annotations.extend(tag.map(|tag| (TAG.to_owned(), tag.to_owned())));
         let _changing = self.0.index.lock().await;
@@ -142,15 +134,20 @@ impl Layout {
         let mut found: Vec<Descriptor> = Vec::new();
         let tag = fallback_tag(subject);
         for listed in self.index().await?.manifests {
-            let (_, bytes) = self.manifest(&listed.digest).await?;
+            let bytes = match self.manifest(&listed.digest).await {
+                Ok((_, bytes)) => bytes,
+                // The specification allows a layout to lack blobs.
+                Err(StoreError::Missing { .. }) => continue,
+                Err(error) => return Err(error),
+            };
             if listed.annotations.get(TAG) == Some(&tag) {
                 // Other clients copy a registry's fallback referrers index unchanged.
                 let index = serde_json::from_slice::<Index>(&bytes);
                 found.extend(index.map(|index| index.manifests).unwrap_or_default());
-            } else if let Ok(belonging) = serde_json::from_slice::<Belonging>(&bytes)
-                && belonging.subject.as_ref().is_some_and(|it| it.digest == *subject)
+            } else if let Some((of, entry)) = Belonging::entry(&listed, &bytes)
+                && of == *subject
             {
-                found.push(belonging.listed(&listed));
+                found.push(entry);
             }
         }
         found.sort_by_key(|it| it.digest);
@@ -158,9 +155,10 @@ impl Layout {
         Ok(found)
     }
 
-    fn must_be_folder(&self) -> Result<(), StoreError> {
-        let why = "archives are read-only; specify a directory".to_owned();
-        if self.0.archive.is_none() { Ok(()) } else { Err(self.odd("write images", why)) }
+    pub(crate) fn require_directory(&self) -> Result<(), StoreError> {
+        let why = "archives are read-only; specify a directory (oci:DIRECTORY), and pack it with \
+                   `tar -C DIRECTORY -cf FILE.tar .`";
+        if self.0.is_read_only { Err(self.odd("write images", why.to_owned())) } else { Ok(()) }
     }
 
     fn missing(&self, what: &str) -> StoreError {
@@ -170,6 +168,10 @@ impl Layout {
     fn odd(&self, act: &str, why: String) -> StoreError {
         StoreError::Odd { place: self.place(), act: act.to_owned(), why }
     }
+}
+
+fn no_layout(path: &Path, why: impl std::fmt::Display) -> StoreError {
+    StoreError::NoLayout { path: path.display().to_string(), why: why.to_string() }
 }
 
 /// Returns a blob's path in the layout.

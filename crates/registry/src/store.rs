@@ -32,7 +32,9 @@ pub enum StoreError {
         place: String,
         /// The operation that failed.
         act: String,
-        /// The registry's message, or the reason why authentication failed.
+        /// The response status: 401 or 403.
+        status: http::StatusCode,
+        /// The registry's message or the reason why authentication failed, and the origin of the credentials.
         why: String,
     },
     /// The operation kept failing until the retry timeout.
@@ -63,6 +65,17 @@ pub enum StoreError {
         /// The content's expected digest.
         what: String,
         /// A description of the mismatch.
+        why: String,
+    },
+    /// The path does not hold images.
+    #[error(
+        "cannot read images from {path}: {why}; expected an OCI layout directory (with index.json), or a tar archive \
+         of one or from `docker save`"
+    )]
+    NoLayout {
+        /// The file or directory.
+        path: String,
+        /// A description of the path's content.
         why: String,
     },
     /// The caller stopped the copy.
@@ -111,16 +124,16 @@ impl Image {
     /// Opens the store for a name, without sending any request.
     ///
     /// # Errors
-    /// [`StoreError::File`] when an archive cannot be read.
+    /// Fails if the name refers to a file that is not an image archive.
     pub async fn new(name: &ImageName, registries: &Registries) -> Result<Self, StoreError> {
         Ok(match name {
             ImageName::Registry(remote) => Self {
                 store: Store::Registry(registries.repository(&remote.host, &remote.repository)),
                 version: Some(remote.version.clone()),
             },
-            ImageName::Layout { path, tag } => Self {
-                store: Store::Layout(Layout::open(path).await?),
-                version: tag.clone().map(|tag| Version::Tag(tag, None)),
+            ImageName::Layout { path, version, is_archive } => Self {
+                store: Store::Layout(Layout::open(path, *is_archive).await?),
+                version: version.clone(),
             },
         })
     }
@@ -156,6 +169,9 @@ impl Store {
             Some(Version::Tag(tag, digest)) => (Some(tag.as_str()), digest.as_ref()),
             None => (None, None),
         };
+        if let Self::Layout(layout) = self {
+            layout.require_index().await?;
+        }
         match (self, digest) {
             (_, Some(digest)) => self.manifest(digest).await,
             (Self::Registry(repository), None) => {
@@ -165,11 +181,25 @@ impl Store {
         }
     }
 
-    /// Fetches the manifest for a tag.
-    pub(crate) async fn tagged(&self, tag: &str) -> Result<(Descriptor, Bytes), StoreError> {
+    /// Fetches the manifest for a tag that may not exist, such as that of a signature.
+    ///
+    /// # Errors
+    /// Fails if the store cannot be queried, or the manifest is invalid.
+    pub async fn find_tag(&self, tag: &str) -> Result<Option<(Descriptor, Bytes)>, StoreError> {
         match self {
-            Self::Registry(repository) => repository.manifest(tag, None).await,
-            Self::Layout(layout) => layout.tagged(Some(tag)).await,
+            Self::Registry(repository) => repository.find_tag(tag).await,
+            Self::Layout(layout) => layout.find(Some(tag)).await,
+        }
+    }
+
+    /// Checks that the store is not an archive.
+    ///
+    /// # Errors
+    /// Fails for an archive, because archives are read-only.
+    pub fn require_writable(&self) -> Result<(), StoreError> {
+        match self {
+            Self::Registry(_) => Ok(()),
+            Self::Layout(layout) => layout.require_directory(),
         }
     }
 

@@ -6,6 +6,10 @@
 mod copies;
 #[path = "registries/faults.rs"]
 mod faults;
+#[path = "registries/files.rs"]
+mod files;
+#[path = "registries/hosted.rs"]
+mod hosted;
 #[path = "registries/logins.rs"]
 mod logins;
 #[path = "registries/proxy.rs"]

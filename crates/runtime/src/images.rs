@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use vaultyard_google::Account;
 use vaultyard_model::cluster::is_registry_of_google;
 use vaultyard_registry::client::{Registries, Settings};
-use vaultyard_registry::logins::{Login, LoginError, LoginFiles, Logins};
+use vaultyard_registry::logins::{Credentials, Login, LoginError, LoginFiles, Logins};
 
 use crate::failure::{Failure, Kind, bad_input, cannot, failed};
 use crate::system;
@@ -65,13 +65,17 @@ struct AtGoogle;
 
 #[async_trait]
 impl Logins for AtGoogle {
-    async fn login(&self, host: &str, _: &str) -> Result<Option<Login>, LoginError> {
+    async fn login(&self, host: &str, _: &str) -> Result<Option<Credentials>, LoginError> {
         if !is_registry_of_google(host) {
             return Ok(None);
         }
         let Ok(account) = Account::ambient().map_err(failed) else { return Ok(None) };
         // Public images can be pulled without an account.
         let Ok(password) = account.token().await else { return Ok(None) };
-        Ok(Some(Login::Password { user: GOOGLE_USER.to_owned(), password }))
+        let login = Login::Password { user: GOOGLE_USER.to_owned(), password };
+        Ok(Some(Credentials {
+            login,
+            origin: "Google's Application Default Credentials".to_owned(),
+        }))
     }
 }

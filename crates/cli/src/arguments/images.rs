@@ -1,6 +1,6 @@
 //! The arguments of `vaultyard images`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
 use vaultyard_images::advisories::Source;
@@ -12,6 +12,19 @@ use super::Output;
 /// The help heading for options shared by all commands that read images.
 const REGISTRIES: &str = "Images";
 
+/// Parses an image argument. A name that could mean both a local path and an image in a registry is refused.
+fn image_name(text: &str) -> Result<ImageName, String> {
+    let name = text.parse::<ImageName>();
+    let untagged = text.split([':', '@']).next().unwrap_or(text);
+    let is_local = Path::new(text).exists() || Path::new(untagged).join("oci-layout").exists();
+    if is_local && !matches!(name, Ok(ImageName::Layout { .. })) && !text.contains("://") {
+        return Err(format!(
+            "{untagged} is a local path; write oci:{text} to use it, or docker://{text} for an image in a registry"
+        ));
+    }
+    name.map_err(|error| error.to_string())
+}
+
 /// Subcommands of `images`.
 #[derive(Subcommand)]
 pub(crate) enum ImageCommand {
@@ -22,7 +35,8 @@ read from the docker and podman configuration.
 
 Examples:
   vaultyard images mirror ghcr.io/openbao/openbao:2.7.2 registry.example.com/vault/openbao:2.7.2
-  vaultyard images mirror ghcr.io/openbao/openbao:2.7.2 oci:openbao")]
+  vaultyard images mirror ghcr.io/openbao/openbao:2.7.2 oci:openbao
+  vaultyard images mirror oci:openbao registry.example.com/vault/openbao:2.7.2")]
     Mirror(Mirror),
     /// List the packages in an image
     #[command(after_help = "With --output json, prints a CycloneDX SBOM.")]
@@ -70,14 +84,14 @@ Example:
 /// Arguments of `images mirror`.
 #[derive(Args)]
 pub(crate) struct Mirror {
-    /// The image to copy: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
-    #[arg(value_name = "SOURCE")]
+    /// The image to copy: HOST/REPOSITORY[:TAG|@DIGEST], oci:PATH[:TAG|@DIGEST] or docker-archive:FILE
+    #[arg(value_name = "SOURCE", value_parser = image_name)]
     pub(crate) source: ImageName,
-    /// The destination, in the same format as SOURCE
-    #[arg(id = "to", value_name = "TARGET")]
+    /// The destination: HOST/REPOSITORY[:TAG] or oci:DIRECTORY[:TAG]
+    #[arg(id = "to", value_name = "TARGET", value_parser = image_name)]
     pub(crate) target: ImageName,
     /// Copy only this platform, for example linux/amd64; can be repeated [default: all]
-    #[arg(long, value_name = "OS/ARCH")]
+    #[arg(long, value_name = "OS/ARCH", value_delimiter = ',')]
     pub(crate) platform: Vec<Platform>,
     /// Write a CycloneDX SBOM to this file, and attach it to the copy. With several platforms, each gets its own file,
     /// such as sbom.linux-arm64.json
@@ -93,7 +107,7 @@ pub(crate) struct Mirror {
 #[derive(Args)]
 pub(crate) struct Sign {
     /// The image: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
-    #[arg(value_name = "IMAGE")]
+    #[arg(value_name = "IMAGE", value_parser = image_name)]
     pub(crate) image: ImageName,
     /// The private key (PEM), in cosign or PKCS #8 format; env://NAME reads it from an environment variable
     #[arg(long, value_name = "FILE")]
@@ -128,8 +142,8 @@ pub(crate) struct Running {
 /// Options that select one image for one platform.
 #[derive(Args)]
 pub(crate) struct OneImage<O: Args> {
-    /// The image: HOST/REPOSITORY[:TAG|@DIGEST] or oci:PATH[:TAG]
-    #[arg(value_name = "IMAGE")]
+    /// The image: HOST/REPOSITORY[:TAG|@DIGEST], oci:PATH[:TAG|@DIGEST] or docker-archive:FILE
+    #[arg(value_name = "IMAGE", value_parser = image_name)]
     pub(crate) image: ImageName,
     /// The platform to select from the image, for example linux/arm64 [default: Linux on this machine's architecture]
     #[arg(long, value_name = "OS/ARCH")]
@@ -227,4 +241,16 @@ Examples:
         #[command(flatten)]
         folder: AdvisoryFolder,
     },
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Tests run in the crate's directory, which contains `src/arguments`.
+    #[test]
+    fn an_existing_path_is_not_looked_up_in_a_registry() {
+        assert!(image_name("src/arguments").unwrap_err().contains("write oci:src/arguments"));
+        assert!(matches!(image_name("docker://src/arguments"), Ok(ImageName::Registry(_))));
+    }
 }

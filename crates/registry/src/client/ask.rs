@@ -145,7 +145,7 @@ impl Repository {
         }
         if matches!(status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) {
             let why = said(answer).await;
-            return Err(Failed::Final(self.denied(act, why)));
+            return Err(Failed::Final(self.denied(act, status, why)));
         }
         Ok(answer)
     }
@@ -197,12 +197,19 @@ impl Repository {
         StoreError::Odd { place: self.place(), act: act.to_owned(), why }
     }
 
-    pub(super) fn unavailable(&self, act: &str, why: String) -> StoreError {
+    pub(super) fn unavailable(&self, act: &str, mut why: String) -> StoreError {
+        if let Some(proxy) = self.host.proxy() {
+            why = format!("{why} (through the proxy {proxy}; NO_PROXY lists exceptions)");
+        }
         StoreError::Unavailable { place: self.place(), act: act.to_owned(), why }
     }
 
-    pub(super) fn denied(&self, act: &str, why: String) -> StoreError {
-        StoreError::Denied { place: self.place(), act: act.to_owned(), why }
+    /// Returns the error for a denied request, which names the origin of the credentials.
+    pub(super) fn denied(&self, act: &str, status: StatusCode, mut why: String) -> StoreError {
+        if let Some(origin) = self.host.origin(&self.name) {
+            why = format!("{why}; {origin}");
+        }
+        StoreError::Denied { place: self.place(), act: act.to_owned(), status, why }
     }
 
     /// Returns the error for an unexpected status.

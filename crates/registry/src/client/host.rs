@@ -12,6 +12,8 @@ use tokio::sync::OnceCell;
 use vaultyard_model::chain;
 
 use super::Settings;
+use super::proxy::Proxies;
+use super::upload::Transfer;
 use crate::logins::Logins;
 
 /// The name `docker.io` and its API host.
@@ -33,8 +35,11 @@ pub(super) struct Host {
     base: OnceCell<Url>,
     /// The value of `Authorization` for each scope.
     tokens: Mutex<BTreeMap<String, HeaderValue>>,
-    /// Whether the registry lacks support for chunked uploads.
-    takes_only_whole_blobs: AtomicBool,
+    /// The origin of the credentials last used for each repository, or the reason why there were none.
+    origins: Mutex<BTreeMap<String, String>>,
+    /// The method with which uploads start.
+    transfer: Mutex<Transfer>,
+    proxies: Arc<Proxies>,
 }
 
 impl Host {
@@ -43,7 +48,10 @@ impl Host {
         settings: &Settings,
         http: reqwest::Client,
         logins: Arc<dyn Logins>,
+        proxies: Arc<Proxies>,
     ) -> Self {
+        let transfer =
+            if is_known_for_whole_blobs(name) { Transfer::Whole } else { Transfer::Stream };
         Self {
             name: name.to_owned(),
             http,
@@ -53,7 +61,9 @@ impl Host {
             plain_http: settings.plain_http.clone(),
             base: OnceCell::new(),
             tokens: Mutex::default(),
-            takes_only_whole_blobs: is_known_for_whole_blobs(name).into(),
+            origins: Mutex::default(),
+            transfer: Mutex::new(transfer),
+            proxies,
         }
     }
 
@@ -110,13 +120,28 @@ impl Host {
         tokens.insert(scope.to_owned(), token);
     }
 
-    pub(super) fn takes_only_whole_blobs(&self) -> bool {
-        self.takes_only_whole_blobs.load(Ordering::Relaxed)
+    pub(super) fn origin(&self, repository: &str) -> Option<String> {
+        self.origins.lock().unwrap_or_else(PoisonError::into_inner).get(repository).cloned()
     }
 
-    /// Switches to monolithic uploads, after the registry rejected a chunked one.
-    pub(super) fn send_only_whole_blobs(&self) {
-        self.takes_only_whole_blobs.store(true, Ordering::Relaxed);
+    pub(super) fn keep_origin(&self, repository: &str, origin: String) {
+        let mut origins = self.origins.lock().unwrap_or_else(PoisonError::into_inner);
+        origins.insert(repository.to_owned(), origin);
+    }
+
+    pub(super) fn transfer(&self) -> Transfer {
+        *self.transfer.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sets the method for later uploads, so that they do not repeat one that the registry rejects.
+    pub(super) fn use_transfer(&self, transfer: Transfer) {
+        *self.transfer.lock().unwrap_or_else(PoisonError::into_inner) = transfer;
+    }
+
+    /// Returns the host and port of the proxy through which the registry is reached, if any.
+    pub(super) fn proxy(&self) -> Option<String> {
+        let proxy = self.proxies.select(self.base.get()?)?;
+        Some(format!("{}:{}", proxy.host_str()?, proxy.port_or_known_default()?))
     }
 }
 
@@ -128,7 +153,7 @@ fn is_known_for_whole_blobs(host: &str) -> bool {
         || [".gcr.io", ".pkg.dev"].iter().any(|end| host.ends_with(end))
 }
 
-fn is_this_machine(url: &Url) -> bool {
+pub(super) fn is_this_machine(url: &Url) -> bool {
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }

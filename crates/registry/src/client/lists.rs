@@ -51,9 +51,7 @@ impl Repository {
             match answer.status() {
                 StatusCode::OK => {}
                 // Registries report an unsupported endpoint with different statuses.
-                StatusCode::NOT_FOUND
-                | StatusCode::BAD_REQUEST
-                | StatusCode::METHOD_NOT_ALLOWED => {
+                status if status.is_client_error() || status == StatusCode::NOT_IMPLEMENTED => {
                     return Ok(None);
                 }
                 _ => return Err(self.refused(act, answer).await),

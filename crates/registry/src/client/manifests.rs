@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Method, StatusCode, header};
+use reqwest::Response;
 
 use super::Repository;
 use super::ask::{Failed, Question};
@@ -12,8 +13,8 @@ use crate::manifest::{
 };
 use crate::store::{StoreError, checked_manifest, too_large};
 
-/// The header that shows that the registry maintains the referrers list.
-const SUBJECT: &str = "oci-subject";
+/// The header that holds a manifest's digest.
+const DIGEST: &str = "docker-content-digest";
 
 impl Repository {
     /// Fetches the manifest for a tag or digest.
@@ -23,8 +24,7 @@ impl Repository {
         digest: Option<&Digest>,
     ) -> Result<(Descriptor, Bytes), StoreError> {
         let act = format!("fetch the manifest {reference}");
-        let accept = [OCI_INDEX, OCI_MANIFEST, DOCKER_LIST, DOCKER_MANIFEST].join(", ");
-        let headers = [(header::ACCEPT, value(&accept))];
+        let headers = accept();
         let path = self.path(&format!("manifests/{reference}"));
         let question = Question {
             act: &act,
@@ -62,34 +62,88 @@ impl Repository {
         Ok((found, bytes))
     }
 
-    pub(crate) async fn has_manifest(&self, digest: &Digest) -> Result<bool, StoreError> {
-        let accept = [OCI_INDEX, OCI_MANIFEST, DOCKER_LIST, DOCKER_MANIFEST].join(", ");
-        let path = self.path(&format!("manifests/{digest}"));
-        self.has(&path, &[(header::ACCEPT, value(&accept))], digest).await
-    }
-
-    pub(crate) async fn has_blob(&self, blob: &Descriptor) -> Result<bool, StoreError> {
-        self.has(&self.path(&format!("blobs/{}", blob.digest)), &[], &blob.digest).await
-    }
-
-    async fn has(
+    /// Fetches the manifest for a tag that may not exist.
+    pub(crate) async fn find_tag(
         &self,
-        path: &str,
-        headers: &[(HeaderName, HeaderValue)],
-        digest: &Digest,
-    ) -> Result<bool, StoreError> {
-        let act = format!("check for {digest}");
-        let (method, scope) = (Method::HEAD, self.pull());
-        let question = Question { act: &act, method, path, headers, body: None, scope: &scope };
-        let answer = self.ask(&question).await?;
-        match answer.status() {
-            StatusCode::OK => Ok(true),
-            StatusCode::NOT_FOUND => Ok(false),
-            _ => Err(self.refused(&act, answer).await),
+        tag: &str,
+    ) -> Result<Option<(Descriptor, Bytes)>, StoreError> {
+        match self.manifest(tag, None).await {
+            Ok(found) => Ok(Some(found)),
+            Err(error) if is_absent(&error) => Ok(None),
+            Err(error) => Err(error),
         }
     }
 
-    pub(crate) async fn put_manifest(
+    pub(crate) async fn has_manifest(&self, digest: &Digest) -> Result<bool, StoreError> {
+        Ok(self.head("manifests", &digest.to_string(), &accept()).await?.is_some())
+    }
+
+    pub(crate) async fn has_blob(&self, blob: &Descriptor) -> Result<bool, StoreError> {
+        Ok(self.head("blobs", &blob.digest.to_string(), &[]).await?.is_some())
+    }
+
+    /// Checks for content before it is written. Returns `None` unless the registry confirms that it exists; the write
+    /// then reports any real problem, with a reason that the response to `HEAD` lacks.
+    async fn head(
+        &self,
+        kind: &str,
+        reference: &str,
+        headers: &[(HeaderName, HeaderValue)],
+    ) -> Result<Option<Response>, StoreError> {
+        let (act, path) =
+            (format!("check for {reference}"), self.path(&format!("{kind}/{reference}")));
+        let (method, pull, push) = (Method::HEAD, self.pull(), self.push());
+        let question =
+            Question { act: &act, method, path: &path, headers, body: None, scope: &pull };
+        let mut answer = self.ask(&question).await;
+        if matches!(answer, Err(StoreError::Denied { .. })) {
+            // Quay creates a repository when it issues a token for pushing, and denies everything before that.
+            answer = self.ask(&Question { scope: &push, ..question }).await;
+        }
+        match answer {
+            Ok(answer) => Ok((answer.status() == StatusCode::OK).then_some(answer)),
+            Err(error) if is_absent(&error) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Returns the digest that a tag points to, if the tag exists.
+    async fn tag_digest(&self, tag: &str) -> Result<Option<Digest>, StoreError> {
+        let Some(answer) = self.head("manifests", tag, &accept()).await? else { return Ok(None) };
+        match answer.headers().get(DIGEST).and_then(|it| it.to_str().ok()?.parse().ok()) {
+            Some(digest) => Ok(Some(digest)),
+            None => Ok(self.find_tag(tag).await?.map(|(found, _)| found.digest)),
+        }
+    }
+
+    /// Uploads a manifest under a tag, unless the tag points to it: an immutable tag rejects even identical content.
+    pub(super) async fn put_tag(
+        &self,
+        manifest: &Descriptor,
+        bytes: &Bytes,
+        tag: &str,
+    ) -> Result<(), StoreError> {
+        let current = self.tag_digest(tag).await?;
+        if current == Some(manifest.digest) {
+            return Ok(());
+        }
+        let mut result = self.upload_manifest(manifest, bytes, Some(tag)).await;
+        if let (Some(current), Err(StoreError::Odd { why, .. } | StoreError::Denied { why, .. })) =
+            (current, &mut result)
+        {
+            let remedy = match tag.starts_with("sha256-") {
+                true => "exempt the tags sha256-*, which list signatures and SBOMs",
+                false => "use another tag",
+            };
+            *why = format!(
+                "{why}; the tag already points to {current}; if tags are immutable, {remedy}"
+            );
+        }
+        result
+    }
+
+    /// Uploads a manifest under a tag or its digest. Does not update the referrers tag.
+    pub(crate) async fn upload_manifest(
         &self,
         manifest: &Descriptor,
         bytes: &Bytes,
@@ -108,16 +162,25 @@ impl Repository {
             scope: &self.push(),
         };
         let answer = self.ask(&question).await?;
-        if !answer.status().is_success() {
-            return Err(self.refused(&act, answer).await);
-        }
-        let keeps_list = answer.headers().contains_key(SUBJECT);
-        if keeps_list { Ok(()) } else { self.list_referrer(manifest, bytes).await }
+        if answer.status().is_success() { Ok(()) } else { Err(self.refused(&act, answer).await) }
     }
 
     pub(super) fn missing(&self, what: &str) -> StoreError {
         StoreError::Missing { place: self.place(), what: what.to_owned() }
     }
+}
+
+/// Returns whether an error may only mean that the content does not exist. Artifactory answers 403 for a missing tag
+/// in a virtual repository (sigstore/cosign#2973).
+fn is_absent(error: &StoreError) -> bool {
+    matches!(
+        error,
+        StoreError::Missing { .. } | StoreError::Denied { status: StatusCode::FORBIDDEN, .. }
+    )
+}
+
+fn accept() -> [(HeaderName, HeaderValue); 1] {
+    [(header::ACCEPT, value(&[OCI_INDEX, OCI_MANIFEST, DOCKER_LIST, DOCKER_MANIFEST].join(", ")))]
 }
 
 /// Converts text to a header value, which is empty if the text is invalid.

@@ -1,18 +1,18 @@
-//! Uploads a blob in chunks. After an interruption, queries the registry for the offset at which to resume.
-//!
-//! That offset depends on the registry. docker-registry (2.8 and 3.0, `registry/handlers/blobupload.go`) abandons an
-//! upload if a chunk is cut off, and resumes only after a complete one. So, as in Docker's client, a chunk has no
-//! `Content-Length`, and is terminated cleanly when the source fails or the copy is stopped.
+//! Uploads a blob (distribution specification, "Pushing blobs"), normally in one request. After an interruption, queries
+//! the registry for the offset at which to resume.
 
 mod body;
+mod transfer;
 
 use std::time::Duration;
 
-use http::{Method, StatusCode, header};
+use http::{HeaderName, HeaderValue, Method, StatusCode, header};
 use jiff::Timestamp;
 use reqwest::{Response, Url};
-use tokio::sync::Notify;
-use vaultyard_model::chain;
+
+use body::exchange;
+use transfer::Part;
+pub(super) use transfer::Transfer;
 
 use super::Repository;
 use super::ask::{Failed, Question, said};
@@ -20,16 +20,13 @@ use super::time_limit::{Patience, is_passing, retry_after};
 use crate::manifest::Descriptor;
 use crate::store::{Arrival, Feed, StoreError};
 
-/// The chunk size in bytes, which is the most that may have to be resent.
-const PIECE: u64 = 8 << 20;
-/// The write timeout, after which the connection is dropped.
-const SILENCE: Duration = Duration::from_secs(60);
-/// The timeout for the response to a chunk. Some registries reread a large blob before accepting it.
-const CHECKING: Duration = Duration::from_secs(600);
+/// The headers of a `POST` without a body. Some front ends answer 411 without them.
+static EMPTY_BODY: [(HeaderName, HeaderValue); 1] =
+    [(header::CONTENT_LENGTH, HeaderValue::from_static("0"))];
 
 /// An upload session.
 struct Session {
-    /// The URL for the next chunk.
+    /// The URL for the next request.
     location: String,
     /// The number of bytes that the registry has.
     offset: u64,
@@ -37,15 +34,17 @@ struct Session {
     least: u64,
 }
 
-/// The result of sending a chunk.
+/// The result of one request of an upload.
 enum Outcome {
-    /// The registry accepted the chunk and expects the next one.
+    /// The registry accepted the bytes, and expects another request.
     Taken(Session),
     /// The blob is complete.
     Complete,
+    /// The token had expired and was replaced. The registry stored nothing.
+    LoggedIn(String),
     /// The number of bytes that the registry received is unknown.
     Lost(String, Option<Duration>),
-    /// The registry rejected the chunk.
+    /// The registry rejected the request.
     Refused(StatusCode, String),
 }
 
@@ -55,11 +54,10 @@ impl Repository {
         let act = format!("upload {}", blob.digest);
         let place = self.place();
         let mut time_limit = Patience::new(self.host.time_limit());
-        let (mut sent, mut furthest, mut has_restarted) = (0, 0, false);
+        let mut transfer = self.host.transfer();
+        let (mut sent, mut furthest, mut has_restarted, mut is_token_new) = (0, 0, false, false);
         let mut session = match self.uploads.find(&place, &blob.digest).await {
-            Some(location) if !self.host.takes_only_whole_blobs() => {
-                self.status(&act, &location).await?
-            }
+            Some(location) if transfer != Transfer::Whole => self.status(&act, &location).await?,
             _ => None,
         };
         loop {
@@ -71,50 +69,61 @@ impl Repository {
                 },
             };
             self.uploads.keep(&place, &blob.digest, &now.location).await;
-            if now.offset > furthest {
-                furthest = now.offset;
+            feed.seek(now.offset).await?;
+            let before = sent;
+            let outcome = self.send(&act, &now, transfer, feed, &mut sent).await?;
+            // One request can outlast the time limit, so bytes count as progress before they are acknowledged.
+            if now.offset + (sent - before) > furthest {
+                furthest = now.offset + (sent - before);
                 time_limit.renew();
             }
-            feed.seek(now.offset).await?;
-            let (why, pause) = match self.send(&act, &now, feed, &mut sent).await? {
-                Outcome::Complete => {
-                    self.uploads.forget(&place, &blob.digest).await;
-                    return Ok(Arrival::Sent(sent));
-                }
+            let was_token_new = std::mem::take(&mut is_token_new);
+            let (why, pause) = match outcome {
+                Outcome::Complete => break,
                 Outcome::Taken(next) if next.offset > now.offset => {
                     session = Some(next);
                     continue;
                 }
-                Outcome::Taken(_) => ("the registry discarded a chunk".to_owned(), None),
-                Outcome::Lost(why, pause) => (why, pause),
-                Outcome::Refused(
-                    StatusCode::RANGE_NOT_SATISFIABLE | StatusCode::NOT_FOUND,
-                    why,
-                ) => (why, None),
-                Outcome::Refused(..) if now.offset > 0 && !has_restarted => {
-                    has_restarted = true;
-                    // Some registries reject a second chunk, despite the specification. A rejection at the end means
-                    // that the whole blob was wrong, and an earlier process may have sent part of it.
-                    if now.offset < blob.size {
-                        self.host.send_only_whole_blobs();
-                    }
-                    self.uploads.forget(&place, &blob.digest).await;
+                Outcome::Taken(_) => ("the registry accepted no data".to_owned(), None),
+                Outcome::LoggedIn(why) if was_token_new => {
+                    return Err(self.denied(&act, StatusCode::UNAUTHORIZED, why));
+                }
+                Outcome::LoggedIn(_) => {
+                    (session, is_token_new) = (Some(now), true);
                     continue;
                 }
-                Outcome::Refused(_, why) => return Err(self.odd(&act, why)),
+                Outcome::Lost(why, pause) => (why, pause),
+                Outcome::Refused(status, why) => {
+                    self.uploads.forget(&place, &blob.digest).await;
+                    match transfer.after_refusal(status, blob.size) {
+                        Some(other) => transfer = other,
+                        // The session may have expired, or hold wrong bytes from an earlier process.
+                        None if !has_restarted => has_restarted = true,
+                        None => return Err(self.odd(&act, why)),
+                    }
+                    if now.offset == 0 {
+                        self.host.use_transfer(transfer);
+                    }
+                    continue;
+                }
             };
             if !time_limit.wait(pause).await {
                 return Err(self.unavailable(&act, why));
             }
-            // The response to the last chunk may have been lost.
+            // The response to the last request may have been lost.
             if self.has_blob(blob).await? {
-                self.uploads.forget(&place, &blob.digest).await;
-                return Ok(Arrival::Sent(sent));
+                break;
             }
-            if !self.host.takes_only_whole_blobs() {
+            if transfer != Transfer::Whole {
                 session = self.status(&act, &now.location).await?;
             }
+            // A proxy that requires a length may close the connection before its refusal can be read.
+            if transfer == Transfer::Stream && session.as_ref().is_none_or(|it| it.offset == 0) {
+                (transfer, session) = (Transfer::Whole, None);
+            }
         }
+        self.uploads.forget(&place, &blob.digest).await;
+        Ok(Arrival::Sent(sent))
     }
 
     /// Starts an upload. Returns `None` if the registry mounted the blob from `sibling` instead.
@@ -131,16 +140,16 @@ impl Repository {
             match self.ask(&post(act, &path, &scope)).await {
                 Ok(answer) if answer.status() == StatusCode::CREATED => return Ok(None),
                 Ok(answer) if answer.status() == StatusCode::ACCEPTED => {
-                    return self.session(act, &answer, 0).map(Some);
+                    return self.session(act, &answer, None, 0).map(Some);
                 }
                 // If the mount is denied or unsupported, upload the blob.
-                Ok(_) | Err(StoreError::Denied { .. }) => {}
+                Ok(_) | Err(StoreError::Denied { .. } | StoreError::Odd { .. }) => {}
                 Err(error) => return Err(error),
             }
         }
         let answer = self.ask(&post(act, &path, &self.push())).await?;
         match answer.status() {
-            StatusCode::ACCEPTED => self.session(act, &answer, 0).map(Some),
+            StatusCode::ACCEPTED => self.session(act, &answer, None, 0).map(Some),
             _ => Err(self.refused(act, answer).await),
         }
     }
@@ -148,54 +157,48 @@ impl Repository {
     /// Queries an upload's progress. Returns `None` if the registry does not know the upload.
     async fn status(&self, act: &str, location: &str) -> Result<Option<Session>, StoreError> {
         let scope = self.push();
-        let question = Question { method: Method::GET, ..post(act, location, &scope) };
+        let question =
+            Question { method: Method::GET, headers: &[], ..post(act, location, &scope) };
         let answer = match self.ask(&question).await {
             Ok(answer) => answer,
-            Err(StoreError::Odd { .. }) => return Ok(None),
+            Err(StoreError::Odd { .. } | StoreError::Denied { .. }) => return Ok(None),
             Err(error) => return Err(error),
         };
-        let has_range = answer.headers().contains_key(header::RANGE);
-        if !answer.status().is_success() || !has_range {
-            return Ok(None);
-        }
-        match answer.headers().contains_key(header::LOCATION) {
-            true => self.session(act, &answer, 0).map(Some),
-            false => {
-                let offset = offset(&answer).unwrap_or_default();
-                Ok(Some(Session { location: location.to_owned(), offset, least: 0 }))
-            }
-        }
+        let offset = offset(&answer).filter(|_| answer.status().is_success());
+        offset.map(|offset| self.session(act, &answer, Some(location), offset)).transpose()
     }
 
-    /// Parses the upload state in a response. `expected` is the offset to assume if the response has none.
-    fn session(&self, act: &str, answer: &Response, expected: u64) -> Result<Session, StoreError> {
+    /// Parses the upload state in a response. `previous` is the URL to use if the response has none.
+    fn session(
+        &self,
+        act: &str,
+        answer: &Response,
+        previous: Option<&str>,
+        offset: u64,
+    ) -> Result<Session, StoreError> {
         let text = |name: &str| answer.headers().get(name).and_then(|it| it.to_str().ok());
-        let location = text("location").and_then(|location| answer.url().join(location).ok());
+        let location = text("location").or(previous).and_then(|it| answer.url().join(it).ok());
         let location = location.map(|it| as_secure_as(it, answer.url()));
         let location = location.filter(|it| self.host.is_private(it)).ok_or_else(|| {
             let why = "the upload URL is missing or does not use HTTPS";
             self.odd(act, why.to_owned())
         })?;
         let least = text("oci-chunk-min-length").and_then(|it| it.parse().ok()).unwrap_or_default();
-        let offset = offset(answer).unwrap_or(expected);
         Ok(Session { location: location.into(), offset, least })
     }
 
-    /// Sends the next chunk. A small blob needs one request. A larger one is completed by a final empty request.
+    /// Sends the next request of an upload.
     async fn send(
         &self,
         act: &str,
         session: &Session,
+        transfer: Transfer,
         feed: &mut Feed<'_>,
         sent: &mut u64,
     ) -> Result<Outcome, StoreError> {
         let blob = feed.blob();
-        let rest = blob.size - session.offset;
-        let length = match self.host.takes_only_whole_blobs() {
-            true => rest,
-            false => rest.min(PIECE.max(session.least)),
-        };
-        let completes = rest == 0 || length == blob.size;
+        let Part { length, completes, has_length, has_range } =
+            transfer.next(blob.size, session.offset, session.least);
         let mut url = match self.url(&session.location).await {
             Ok(url) => url,
             Err(Failed::Final(error)) => return Err(error),
@@ -209,10 +212,10 @@ impl Repository {
         let scope = self.push();
         let mut request = self.host.http.request(method, url);
         request = request.header(header::CONTENT_TYPE, "application/octet-stream");
-        if completes {
+        if has_length {
             request = request.header(header::CONTENT_LENGTH, length);
-        } else if session.offset > 0 {
-            // Docker sends only one chunk, so some registries need the range of any further one.
+        }
+        if has_range {
             let range = format!("{}-{}", session.offset, session.offset + length - 1);
             request = request.header(header::CONTENT_RANGE, range);
         }
@@ -220,12 +223,17 @@ impl Repository {
             request = request.header(header::AUTHORIZATION, token);
         }
         let before = *sent;
-        let (pumped, answer) = exchange(request, feed, length, completes, sent).await;
+        let (pumped, answer) = exchange(request, feed, length, has_length, sent).await;
         let outcome = match answer {
-            Ok(answer) => {
-                let expected = session.offset + (*sent - before);
-                self.outcome(act, answer, completes, is_own.then_some(&scope), expected).await
+            Ok(answer) if answer.status().is_success() && completes => Ok(Outcome::Complete),
+            Ok(answer) if answer.status().is_success() => {
+                // The `Range` header is ignored, because ECR does not advance it (aws/containers-roadmap#2831). The
+                // registry verifies the digest at the end.
+                let (previous, offset) = (&*session.location, session.offset + (*sent - before));
+                let next = self.session(act, &answer, Some(previous), offset);
+                next.map(|next| Outcome::Taken(Session { least: session.least, ..next }))
             }
+            Ok(answer) => self.failure(act, answer, is_own.then_some(&scope)).await,
             Err(why) => Ok(Outcome::Lost(why, None)),
         };
         if let (Err(_), Ok(Outcome::Taken(next))) = (&pumped, &outcome) {
@@ -235,22 +243,16 @@ impl Repository {
         pumped.and(outcome)
     }
 
-    /// Interprets the response to a chunk. `scope` is set if credentials were sent.
-    async fn outcome(
+    /// Interprets an error response. `scope` is set if credentials were sent.
+    async fn failure(
         &self,
         act: &str,
         answer: Response,
-        completes: bool,
         scope: Option<&String>,
-        expected: u64,
     ) -> Result<Outcome, StoreError> {
         match (answer.status(), scope) {
-            (StatusCode::CREATED, _) if completes => Ok(Outcome::Complete),
-            (status, _) if status.is_success() && !completes => {
-                self.session(act, &answer, expected).map(Outcome::Taken)
-            }
             (StatusCode::UNAUTHORIZED, Some(scope)) => match self.log_in(&answer, scope).await {
-                Ok(()) => Ok(Outcome::Lost("the token expired".to_owned(), None)),
+                Ok(()) => Ok(Outcome::LoggedIn(said(answer).await)),
                 Err(Failed::Passing(why, pause)) => Ok(Outcome::Lost(why, pause)),
                 Err(Failed::Final(error)) => Err(error),
             },
@@ -258,62 +260,12 @@ impl Repository {
                 let pause = retry_after(answer.headers(), Timestamp::now());
                 Ok(Outcome::Lost(said(answer).await, pause))
             }
-            (StatusCode::FORBIDDEN, _) => Err(self.denied(act, said(answer).await)),
+            (status @ StatusCode::FORBIDDEN, _) => {
+                Err(self.denied(act, status, said(answer).await))
+            }
             (status, _) => Ok(Outcome::Refused(status, said(answer).await)),
         }
     }
-}
-
-/// Sends a request with up to `length` bytes of the blob, or exactly that many if `is_promised`. Returns the result of
-/// reading the blob, and the response.
-async fn exchange(
-    request: reqwest::RequestBuilder,
-    feed: &mut Feed<'_>,
-    length: u64,
-    is_promised: bool,
-    sent: &mut u64,
-) -> (Result<(), StoreError>, Result<Response, String>) {
-    let (body, sender) = body::piece(is_promised.then_some(length));
-    let (answered, pumped) = (Notify::new(), Notify::new());
-    let pump = async {
-        let end = *sent + length;
-        let result = loop {
-            if *sent == end {
-                break Ok(());
-            }
-            let bytes = match feed.next(usize::try_from(end - *sent).unwrap_or(usize::MAX)).await {
-                Ok(Some(bytes)) => bytes,
-                Ok(None) => break Ok(()),
-                Err(error) => break Err(error),
-            };
-            let count = bytes.len() as u64;
-            tokio::select! {
-                taken = tokio::time::timeout(SILENCE, sender.send(bytes)) => match taken {
-                    Ok(Ok(())) => *sent += count,
-                    _ => break Ok(()),
-                },
-                // The registry may reject the chunk early, which makes the rest useless.
-                () = answered.notified() => break Ok(()),
-            }
-        };
-        drop(sender);
-        pumped.notify_one();
-        result
-    };
-    let answer = async {
-        let answer = request.body(reqwest::Body::wrap(body)).send().await;
-        answered.notify_one();
-        answer.map_err(|error| chain(&error.without_url()))
-    };
-    let silence = async {
-        pumped.notified().await;
-        tokio::time::sleep(CHECKING).await;
-        Err(format!("no response within {CHECKING:?}"))
-    };
-    let answer = async {
-        tokio::select! { answer = answer => answer, silence = silence => silence }
-    };
-    tokio::join!(pump, answer)
 }
 
 /// Upgrades a same-host location to HTTPS. A registry behind a TLS-terminating proxy may return `http` URLs.
@@ -327,7 +279,7 @@ fn as_secure_as(mut location: Url, asked: &Url) -> Url {
 }
 
 fn post<'a>(act: &'a str, path: &'a str, scope: &'a str) -> Question<'a> {
-    Question { act, method: Method::POST, path, headers: &[], body: None, scope }
+    Question { act, method: Method::POST, path, headers: &EMPTY_BODY, body: None, scope }
 }
 
 /// Parses the upload offset. `Range: 0-99` means 100 bytes, and `0-0` means none.

@@ -14,6 +14,9 @@ const LARGEST_CONFIGURATION: u64 = 4 << 20;
 /// The annotation that links an attestation to its image.
 const SUBJECT: &str = "vnd.docker.reference.digest";
 
+/// The architectures that may be named without an operating system.
+const ARCHITECTURES: [&str; 7] = ["amd64", "arm64", "arm", "386", "ppc64le", "riscv64", "s390x"];
+
 /// An error parsing a platform.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a valid platform; use the form linux/amd64 or linux/arm/v7")]
@@ -23,17 +26,23 @@ impl FromStr for Platform {
     type Err = NoPlatform;
 
     fn from_str(text: &str) -> Result<Self, NoPlatform> {
-        let mut parts = text.split('/').map(str::to_owned);
-        let (os, architecture, variant) = (parts.next(), parts.next(), parts.next());
-        let is_word = |it: &str| !it.is_empty() && it.bytes().all(|it| it.is_ascii_alphanumeric());
-        match (os, architecture) {
-            (Some(os), Some(architecture))
-                if text.split('/').all(is_word) && parts.next().is_none() =>
-            {
-                Ok(Self { os, architecture, variant })
+        let lower = text.to_ascii_lowercase();
+        let parts: Vec<&str> = lower.split('/').collect();
+        let is_word = |it: &&str| {
+            !it.is_empty()
+                && it.bytes().all(|it| it.is_ascii_alphanumeric() || b"_-.".contains(&it))
+        };
+        let wrong = || NoPlatform(text.chars().take(100).collect());
+        let (os, architecture, variant) = match *parts.as_slice() {
+            _ if !parts.iter().all(is_word) => return Err(wrong()),
+            [architecture] if ARCHITECTURES.contains(&canonical(architecture, None).0) => {
+                ("linux", architecture, None)
             }
-            _ => Err(NoPlatform(text.chars().take(100).collect())),
-        }
+            [os, architecture] => (os, architecture, None),
+            [os, architecture, variant] => (os, architecture, Some(variant.to_owned())),
+            _ => return Err(wrong()),
+        };
+        Ok(Self { os: os.to_owned(), architecture: architecture.to_owned(), variant })
     }
 }
 
@@ -45,11 +54,31 @@ impl fmt::Display for Platform {
     }
 }
 
-/// Returns whether a platform matches. An omitted variant matches any.
-fn is_meant(wanted: &Platform, there: &Platform) -> bool {
-    wanted.os == there.os
-        && wanted.architecture == there.architecture
-        && (wanted.variant.is_none() || wanted.variant == there.variant)
+/// Returns Go's name of an architecture, and its variant without the `v`. The aliases and default variants are those of
+/// containerd and Docker (containerd/platforms, `database.go`).
+fn canonical<'a>(architecture: &'a str, variant: Option<&'a str>) -> (&'a str, &'a str) {
+    let (architecture, default) = match architecture {
+        "amd64" | "x86_64" | "x86-64" => ("amd64", "1"),
+        "arm64" | "aarch64" => ("arm64", "8"),
+        "arm" | "armhf" => ("arm", "7"),
+        "armel" => ("arm", "6"),
+        "i386" => ("386", ""),
+        other => (other, ""),
+    };
+    let variant = variant.map(|it| it.trim_start_matches('v').trim_end_matches(".0"));
+    (architecture, variant.filter(|it| !it.is_empty()).unwrap_or(default))
+}
+
+/// Returns whether `candidate` is a requested platform among all that are `there`. An omitted variant means the default
+/// one or, if that is not there, any.
+fn is_meant(wanted: &Platform, candidate: &Platform, there: &[&Platform]) -> bool {
+    fn key(it: &Platform) -> (&str, &str, &str) {
+        let (architecture, variant) = canonical(&it.architecture, it.variant.as_deref());
+        (&it.os, architecture, variant)
+    }
+    let (exact, found) = (key(wanted), key(candidate));
+    let takes_any = || wanted.variant.is_none() && !there.iter().any(|it| key(it) == exact);
+    found == exact || ((found.0, found.1) == (exact.0, exact.1) && takes_any())
 }
 
 /// Returns the manifest or index to copy for these platforms.
@@ -77,6 +106,9 @@ pub(super) async fn choose(
         let (found, bytes) = source.manifest(&only.digest).await?;
         return Ok((Descriptor { platform: only.platform, ..found }, bytes));
     }
+    if chosen.len() == index.manifests.len() {
+        return Ok((found, bytes));
+    }
     // Registries reject an index that references missing manifests.
     let kind = index.media_type.unwrap_or_else(|| OCI_INDEX.to_owned());
     let index = Index { schema_version: 2, media_type: Some(kind), manifests: chosen };
@@ -102,7 +134,7 @@ pub async fn one_image(
     let Ok(index) = serde_json::from_slice::<Index>(&bytes) else { return Ok((found, bytes)) };
     let there: Vec<_> = index.images().map(|(_, platform)| platform).collect();
     require(source, std::slice::from_ref(wanted), &there)?;
-    match index.images().find(|(_, platform)| is_meant(wanted, platform)) {
+    match index.images().find(|(_, platform)| is_meant(wanted, platform, &there)) {
         Some((image, _)) => Ok(source.manifest(&image.digest).await?),
         None => Ok((found, bytes)),
     }
@@ -110,7 +142,9 @@ pub async fn one_image(
 
 /// Returns the images for these platforms, and their attestations.
 fn chosen(index: &Index, wanted: &[Platform]) -> Vec<Descriptor> {
-    let images = index.images().filter(|(_, there)| wanted.iter().any(|it| is_meant(it, there)));
+    let there: Vec<_> = index.images().map(|(_, platform)| platform).collect();
+    let images =
+        index.images().filter(|(_, one)| wanted.iter().any(|it| is_meant(it, one, &there)));
     let images: Vec<String> = images.map(|(image, _)| image.digest.to_string()).collect();
     let is_chosen = |it: &&Descriptor| {
         images.contains(&it.digest.to_string())
@@ -121,7 +155,7 @@ fn chosen(index: &Index, wanted: &[Platform]) -> Vec<Descriptor> {
 
 /// Fails unless every requested platform is available.
 fn require(source: &Store, wanted: &[Platform], there: &[&Platform]) -> Result<(), CopyError> {
-    let lacks = |wanted: &&Platform| !there.iter().any(|there| is_meant(wanted, there));
+    let lacks = |wanted: &&Platform| !there.iter().any(|one| is_meant(wanted, one, there));
     let Some(missing) = wanted.iter().find(lacks) else { return Ok(()) };
     let listed: Vec<String> = there.iter().map(ToString::to_string).collect();
     let there =
@@ -176,6 +210,34 @@ mod tests {
         assert_eq!(digests("linux/amd64"), [digest("linux/amd64"), digest("unknown/a")]);
         assert_eq!(digests("linux/arm"), [digest("linux/arm/v7"), digest("unknown/b")]);
         assert_eq!(digests("linux/arm/v6"), []);
+    }
+
+    #[test]
+    fn aliases_and_default_variants_match_as_in_containerd() {
+        let all = [
+            "linux/amd64",
+            "linux/amd64/v3",
+            "linux/arm64",
+            "linux/arm/v6",
+            "linux/arm/v7",
+            "linux/riscv64/rva20",
+        ];
+        let manifests = all.iter().map(|it| listed(it, None)).collect();
+        let index = Index { schema_version: 2, media_type: None, manifests };
+        for (wanted, expected) in [
+            ("Linux/x86_64", "linux/amd64"),
+            ("linux/arm64/v8", "linux/arm64"),
+            ("aarch64", "linux/arm64"),
+            ("linux/arm", "linux/arm/v7"),
+            ("linux/armel", "linux/arm/v6"),
+            ("linux/riscv64", "linux/riscv64/rva20"),
+        ] {
+            assert_eq!(
+                chosen(&index, &[wanted.parse().unwrap()]),
+                [listed(expected, None)],
+                "{wanted}"
+            );
+        }
     }
 
     #[test]

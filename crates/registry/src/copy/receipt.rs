@@ -23,6 +23,8 @@ pub struct Receipt {
     pub companions: Vec<Descriptor>,
     /// The companions that were skipped because they are missing from the registry or have an unsupported type.
     pub left: Vec<Descriptor>,
+    /// The companions of the source's index, if selecting platforms changed the digest. They do not apply to the copy.
+    pub dropped: Vec<Descriptor>,
 }
 
 /// A receiver of progress updates.
@@ -45,6 +47,7 @@ impl Receipt {
             platforms: Vec::new(),
             companions: Vec::new(),
             left: Vec::new(),
+            dropped: Vec::new(),
         }
     }
 

@@ -10,6 +10,7 @@ use futures_util::{StreamExt, stream};
 use tokio::sync::{Semaphore, watch};
 
 use super::{CopyError, Options, Receipt};
+use crate::client::Belonging;
 use crate::digest::Digest;
 use crate::manifest::{Descriptor, Index, Manifest};
 use crate::store::{Store, StoreError};
@@ -40,6 +41,8 @@ pub(super) struct Copying<'a> {
     /// A lock for each blob or manifest, held while it is copied. The value is `true` once it is done.
     done: Mutex<BTreeMap<Digest, Arc<tokio::sync::Mutex<bool>>>>,
     pub(super) receipt: Mutex<Receipt>,
+    /// The entries for the referrers lists of the target, by subject.
+    pub(super) referrers: Mutex<BTreeMap<Digest, Vec<Descriptor>>>,
 }
 
 /// A boxed future, which recursion requires.
@@ -55,7 +58,7 @@ impl<'a> Copying<'a> {
         let permits = Semaphore::new(options.parallel.max(1));
         let receipt = Mutex::new(Receipt::new(image.digest));
         let (halt, done) = (watch::Sender::new(false), Mutex::default());
-        Self { source, target, options, permits, halt, done, receipt }
+        Self { source, target, options, permits, halt, done, receipt, referrers: Mutex::default() }
     }
 
     pub(super) fn finish(self) -> Receipt {
@@ -128,8 +131,15 @@ impl<'a> Copying<'a> {
             let (place, digest) = (self.source.place(), found.digest);
             return Err(CopyError::Unknown { place, digest, media_type: kind.media_type });
         }
-        if !is_there {
-            self.target.put_manifest(&kind, &bytes, None).await?;
+        match self.target {
+            _ if is_there => {}
+            Store::Registry(repository) => repository.upload_manifest(&kind, &bytes, None).await?,
+            Store::Layout(layout) => layout.put_part(&kind, &bytes).await?,
+        }
+        // An earlier copy may have stopped between the manifest and the list.
+        if let Some((subject, entry)) = Belonging::entry(&kind, &bytes) {
+            let mut referrers = self.referrers.lock().unwrap_or_else(PoisonError::into_inner);
+            referrers.entry(subject).or_default().push(entry);
         }
         Ok(())
     }

@@ -38,7 +38,7 @@ impl Layout {
             None => (shared.path.join(name), None),
             Some(archive) => match archive.find(name) {
                 None => return Ok(None),
-                place => (shared.path.clone(), place),
+                place => (archive.unpacked().unwrap_or(&shared.path).to_owned(), place),
             },
         };
         let shown = path.display().to_string();
@@ -62,7 +62,7 @@ impl Layout {
         if self.has_blob(blob).await? {
             return Ok(Arrival::Present);
         }
-        self.must_be_folder()?;
+        self.require_directory()?;
         let path = self.0.path.join(name(&blob.digest));
         let new = self.0.path.join(format!(".{}.incomplete", blob.digest.hex()));
         let failed = |why| StoreError::File { act: "write", path: new.display().to_string(), why };

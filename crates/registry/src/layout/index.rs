@@ -3,11 +3,11 @@
 use bytes::Bytes;
 use tokio::io::AsyncReadExt;
 
-use super::Layout;
+use super::{Layout, no_layout};
 use crate::manifest::{Index, LARGEST_MANIFEST, OCI_INDEX};
 use crate::store::{StoreError, too_large};
 
-const INDEX: &str = "index.json";
+pub(super) const INDEX: &str = "index.json";
 /// The name and content of the layout's marker file.
 const MARK: (&str, &str) = ("oci-layout", r#"{"imageLayoutVersion":"1.0.0"}"#);
 
@@ -18,8 +18,18 @@ impl Layout {
             Index { schema_version: 2, media_type: Some(OCI_INDEX.to_owned()), manifests: vec![] };
         let Some(bytes) = self.small_file(INDEX).await? else { return Ok(empty) };
         let wrong =
-            |error| self.odd("list images", format!("{INDEX} is not a valid index: {error}"));
+            |error| no_layout(&self.0.path, format!("{INDEX} is not a valid index: {error}"));
         serde_json::from_slice(&bytes).map_err(wrong)
+    }
+
+    /// Fails unless the layout exists.
+    pub(crate) async fn require_index(&self) -> Result<(), StoreError> {
+        if self.small_file(INDEX).await?.is_some() {
+            return Ok(());
+        }
+        let exists = tokio::fs::try_exists(&self.0.path).await.unwrap_or_default();
+        let why = if exists { "the directory has no index.json" } else { "it does not exist" };
+        Err(no_layout(&self.0.path, why))
     }
 
     pub(super) async fn write_index(&self, index: &Index) -> Result<(), StoreError> {
@@ -43,6 +53,9 @@ impl Layout {
 
     /// Reads a file within the manifest size limit. Returns `None` if it does not exist.
     pub(super) async fn small_file(&self, name: &str) -> Result<Option<Bytes>, StoreError> {
+        if let Some(bytes) = self.0.archive.as_ref().and_then(|it| it.generated.get(name)) {
+            return Ok(Some(bytes.clone()));
+        }
         let Some((file, path, size)) = self.file(name, 0).await? else { return Ok(None) };
         if size > LARGEST_MANIFEST as u64 {
             return Err(too_large(&self.place(), name));

@@ -25,8 +25,10 @@ const NONE: &str = "credentials not found in native keychain";
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct HelperCredentials {
-    username: String,
-    secret: String,
+    #[serde(alias = "username")]
+    username: Option<String>,
+    #[serde(alias = "secret")]
+    secret: Option<String>,
 }
 
 /// Gets a server's credentials from a helper. `path` is the search path for the executable.
@@ -46,10 +48,12 @@ pub(super) async fn get(
     }
     let found: HelperCredentials =
         serde_json::from_slice(&text).map_err(|_| failed("invalid output".to_owned()))?;
-    let secret = Secret::from(found.secret);
-    Ok(Some(match found.username.as_str() {
+    let user = found.username.unwrap_or_default();
+    // Some helpers report a missing entry with empty fields.
+    let secret = found.secret.filter(|it| !it.is_empty()).map(Secret::from);
+    Ok(secret.map(|secret| match user.as_str() {
         TOKEN => Login::IdentityToken(secret),
-        _ => Login::Password { user: found.username, password: secret },
+        _ => Login::Password { user, password: secret },
     }))
 }
 
@@ -68,7 +72,7 @@ async fn ask(
         .spawn()?;
     if let Some(mut input) = child.stdin.take() {
         // A helper that does not read its input reports its own error.
-        drop(input.write_all(format!("{server}\n").as_bytes()).await);
+        drop(input.write_all(server.as_bytes()).await);
     }
     let mut text = Zeroizing::new(Vec::with_capacity(16 * 1024));
     if let Some(output) = child.stdout.take() {

@@ -19,11 +19,11 @@ use crate::sample::{
 };
 
 const MIB: usize = 1 << 20;
-/// Three chunks, the last one partial.
-const LARGE: usize = 20 * MIB;
+/// Large enough to be streamed.
+pub(crate) const LARGE: usize = 20 * MIB;
 
 /// Returns two registries, an image with one large layer in the first, and its digest.
-async fn large(registries: &Registries) -> (Registry, Registry, Image, Digest) {
+pub(crate) async fn large(registries: &Registries) -> (Registry, Registry, Image, Digest) {
     let (one, two) = (Registry::start(HERE).await, Registry::start(HERE).await);
     let source = at(registries, one.address, "a:1").await;
     let made = build(&source.store, "amd64", &[noise(7, LARGE)], Some("1")).await;
@@ -53,27 +53,10 @@ async fn an_interrupted_download_resumes() {
 }
 
 #[tokio::test]
-async fn an_interrupted_upload_resumes() {
+async fn an_upload_that_is_cut_off_is_restarted() {
     let registries = registries();
     let (_one, two, source, made) = large(&registries).await;
-    // Cut the last chunk just before its end.
-    let cut = only(3);
-    let proxy = Proxy::start(two.address, move |it| match it.line.starts_with("PATCH") && cut() {
-        true => Act::CutRequest(3 * MIB),
-        false => Act::Pass,
-    });
-    let proxy = proxy.await;
-    let target = at(&registries, proxy.address, "a:1").await;
-    let receipt = copy(&source, &target, &Options::default()).await.unwrap();
-    assert_eq!(receipt.digest, made);
-    assert!(proxy.uploaded() < LARGE + 8 * MIB, "{}", proxy.uploaded());
-}
-
-#[tokio::test]
-async fn an_upload_that_the_registry_drops_is_restarted() {
-    let registries = registries();
-    let (_one, two, source, made) = large(&registries).await;
-    let cut = only(3);
+    let cut = only(1);
     let proxy = Proxy::start(two.address, move |it| match it.line.starts_with("PATCH") && cut() {
         true => Act::CutBoth(3 * MIB),
         false => Act::Pass,
@@ -81,22 +64,6 @@ async fn an_upload_that_the_registry_drops_is_restarted() {
     let proxy = proxy.await;
     let target = at(&registries, proxy.address, "a:1").await;
     assert_eq!(copy(&source, &target, &Options::default()).await.unwrap().digest, made);
-}
-
-#[tokio::test]
-async fn a_registry_without_chunked_uploads_gets_whole_blobs() {
-    let registries = registries();
-    let (_one, two, source, made) = large(&registries).await;
-    let second = only(2);
-    let proxy =
-        Proxy::start(two.address, move |it| match it.line.starts_with("PATCH") && second() {
-            true => Act::Answer("400 Bad Request".to_owned()),
-            false => Act::Pass,
-        });
-    let proxy = proxy.await;
-    let target = at(&registries, proxy.address, "a:1").await;
-    assert_eq!(copy(&source, &target, &Options::default()).await.unwrap().digest, made);
-    assert!(proxy.seen().iter().any(|it| it.line.starts_with("PUT") && it.body == LARGE));
 }
 
 #[tokio::test]
@@ -109,17 +76,14 @@ async fn a_later_process_resumes_an_upload() {
     };
     let process = || Registries::new(settings.clone(), Arc::new(LoginFiles::default())).unwrap();
     let (_one, two, source, made) = large(&process()).await;
-    // The registry goes down after two of three chunks, and recovers later.
+    // The registry goes down before the request that completes the upload, and recovers later.
     let is_gone = Arc::new(std::sync::atomic::AtomicBool::new(true));
     let gone = is_gone.clone();
-    let pieces = first(2);
     let proxy = Proxy::start(two.address, move |it| {
-        let is_piece = it.line.starts_with("PATCH");
-        let may = !gone.load(std::sync::atomic::Ordering::Relaxed) || (is_piece && pieces());
-        if may || !it.line.contains("/uploads/") || it.line.starts_with("POST") {
-            Act::Pass
-        } else {
-            Act::CutRequest(0)
+        let completes = it.line.starts_with("PUT") && it.headers.contains("content-length: 0\r");
+        match completes && gone.load(std::sync::atomic::Ordering::Relaxed) {
+            true => Act::CutRequest(0),
+            false => Act::Pass,
         }
     });
     let proxy = proxy.await;
@@ -129,8 +93,7 @@ async fn a_later_process_resumes_an_upload() {
     is_gone.store(false, std::sync::atomic::Ordering::Relaxed);
     let target = at(&process(), proxy.address, "a:1").await;
     let receipt = copy(&source, &target, &Options::default()).await.unwrap();
-    assert_eq!(receipt.digest, made);
-    assert!(receipt.sent_bytes <= 4 * MIB as u64 + 1000, "{receipt:?}");
+    assert_eq!((receipt.digest, receipt.sent_bytes), (made, 0));
     assert_eq!(std::fs::read_dir(folder.path().join("uploads")).unwrap().count(), 0);
 }
 

@@ -4,11 +4,12 @@ use std::os::unix::fs::PermissionsExt;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
+use serde_json::json;
 use vaultyard_emulators::registry::{PASSWORD, Registry, USER};
 use vaultyard_model::Secret;
 use vaultyard_registry::client::Registries;
 use vaultyard_registry::copy::{Options, copy};
-use vaultyard_registry::logins::{Login, LoginError, LoginFiles, Logins};
+use vaultyard_registry::logins::{Credentials, Login, LoginError, LoginFiles, Logins};
 use vaultyard_registry::store::StoreError;
 
 use crate::proxy::{Act, Proxy, Seen};
@@ -50,21 +51,54 @@ async fn a_credential_helper_is_queried() {
         _ => None,
     };
     let found = LoginFiles::new(variable, None).login("r.example", "a").await.unwrap();
-    let Some(Login::Password { user, password }) = found else { panic!("no login") };
+    let Credentials { login, origin } = found.unwrap();
+    let Login::Password { user, password } = login else { panic!("no password") };
+    assert!(origin.starts_with(&format!("docker-credential-{name} (credsStore in /")), "{origin}");
     assert_eq!((user.as_str(), password.expose()), (USER, PASSWORD.as_bytes()));
 }
 
-struct Fixed;
-
-#[async_trait]
-impl Logins for Fixed {
-    async fn login(&self, _: &str, _: &str) -> Result<Option<Login>, LoginError> {
-        let password = Secret::new(PASSWORD.into());
-        Ok(Some(Login::Password { user: USER.to_owned(), password }))
+#[tokio::test]
+async fn a_denial_names_the_origin_of_the_credentials() {
+    let one = Registry::with_password(HERE).await;
+    let folder = tempfile::tempdir().unwrap();
+    let (host, file) = (one.address.to_string(), folder.path().join("config.json"));
+    let empty = folder.path().join("docker-credential-empty");
+    std::fs::write(&empty, "#!/bin/sh\necho '{\"Username\": \"\", \"Secret\": \"\"}'\n").unwrap();
+    std::fs::set_permissions(&empty, std::fs::Permissions::from_mode(0o700)).unwrap();
+    let variable =
+        |name: &str| ["DOCKER_CONFIG", "PATH"].contains(&name).then(|| folder.path().into());
+    let (auths, shown) = (json!({&host: {"username": USER, "password": "wrong"}}), file.display());
+    for (content, expected) in [
+        (json!({"credsStore": "empty"}), format!("no credentials were found in {shown}")),
+        (
+            json!({"credsStore": "absent"}),
+            "cannot get credentials from docker-credential-absent".to_owned(),
+        ),
+        (
+            json!({"credsStore": "absent", "auths": auths}),
+            format!("the entry {host:?} of auths in {shown}"),
+        ),
+    ] {
+        std::fs::write(&file, content.to_string()).unwrap();
+        let logins = Arc::new(LoginFiles::new(variable, None));
+        let registries = Registries::new(settings(), logins).unwrap();
+        let denied = at(&registries, one.address, "a:1").await.resolve().await.unwrap_err();
+        assert!(denied.to_string().contains(&expected), "{denied}");
     }
 }
 
-/// The proxy simulates a token service, and a registry whose tokens are valid for three requests.
+pub(crate) struct Fixed;
+
+#[async_trait]
+impl Logins for Fixed {
+    async fn login(&self, _: &str, _: &str) -> Result<Option<Credentials>, LoginError> {
+        let password = Secret::new(PASSWORD.into());
+        let login = Login::Password { user: USER.to_owned(), password };
+        Ok(Some(Credentials { login, origin: "the test".to_owned() }))
+    }
+}
+
+/// The proxy simulates a token service, and a registry whose tokens are valid for two requests.
 #[tokio::test]
 async fn a_token_that_expires_in_the_middle_is_replaced() {
     let (one, two) = (Registry::start(HERE).await, Registry::start(HERE).await);
@@ -87,7 +121,7 @@ async fn a_token_that_expires_in_the_middle_is_replaced() {
         let token = token.map(|rest| rest.lines().next().unwrap().parse::<usize>().unwrap());
         if let Some(used) = token.and_then(|token| given.get_mut(token)) {
             *used += 1;
-            if *used <= 3 {
+            if *used <= 2 {
                 return Act::Pass;
             }
         }

@@ -8,7 +8,7 @@ use vaultyard_api::MirroredImage;
 use vaultyard_images::examine::{Examined, Passing};
 use vaultyard_registry::copy::{Options, Receipt, attach, copy};
 use vaultyard_registry::store::{Image, Store};
-use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
 use vaultyard_runtime::stops::Stops;
 
 use super::{sbom, unread};
@@ -22,6 +22,7 @@ pub(super) async fn run(asked: &Mirror) -> Result<ExitCode, Failure> {
     let registries = asked.registries.open()?;
     let source = Image::new(&asked.source, &registries).await.map_err(failed)?;
     let target = Image::new(&asked.target, &registries).await.map_err(failed)?;
+    target.store.require_writable().map_err(bad_input)?;
     let (stop, stopped) = tokio::sync::watch::channel(false);
     let mut stops = Stops::listen()?;
     let listening = tokio::spawn(async move {
@@ -44,6 +45,15 @@ pub(super) async fn run(asked: &Mirror) -> Result<ExitCode, Failure> {
             left.digest, left.media_type
         );
     }
+    let mirrored = mirrored(&target, &receipt);
+    if !receipt.dropped.is_empty() {
+        eprintln!(
+            "warning: --platform changes the digest, so the signatures and attestations of the source's index ({}) \
+             were not copied; omit --platform to keep them, or sign the copy: vaultyard images sign {} --key FILE",
+            receipt.dropped.len(),
+            mirrored.image
+        );
+    }
     if let Some((file, passing)) = asked.sbom.as_ref().zip(passing) {
         let all = passing.finish(&target.store).await.map_err(failed)?;
         for examined in &all {
@@ -53,7 +63,7 @@ pub(super) async fn run(asked: &Mirror) -> Result<ExitCode, Failure> {
             keep(examined, &file, &target.store).await?;
         }
     }
-    output::print(asked.output.output, &mirrored(&target, &receipt), format_mirrored)?;
+    output::print(asked.output.output, &mirrored, format_mirrored)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -80,13 +90,14 @@ fn mirrored(target: &Image, receipt: &Receipt) -> MirroredImage {
         image: format!("{}@{}", target.store.place(), receipt.digest),
         platforms: receipt.platforms.iter().map(ToString::to_string).collect(),
         companions: receipt.companions.iter().map(|it| it.digest.to_string()).collect(),
+        dropped_companions: receipt.dropped.iter().map(|it| it.digest.to_string()).collect(),
         sent_bytes: receipt.sent_bytes,
         present_bytes: receipt.present_bytes,
     }
 }
 
 fn format_mirrored(mirrored: &MirroredImage) -> String {
-    let MirroredImage { image, platforms, companions, sent_bytes, present_bytes } = mirrored;
+    let MirroredImage { image, platforms, companions, sent_bytes, present_bytes, .. } = mirrored;
     let companions = match companions.len() {
         0 => String::new(),
         count => format!("; {count} signatures, attestations and SBOMs"),
