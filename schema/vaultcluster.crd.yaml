@@ -2589,6 +2589,15 @@ spec:
                           From 0s to 1h.
                         type: string
                         pattern: ^([0-9]+(h|m|s|ms))+$
+                      builtInAdvisories:
+                        description: |-
+                          What happens if the server has a vulnerability that is in Vaultyard's version table, but not yet in OSV.
+
+                          Default: enforce if maximumFixableSeverity is below medium, otherwise warn.
+                        type: string
+                        enum:
+                        - warn
+                        - enforce
                   watch:
                     description: |-
                       Periodic checks of the running images against new advisories, using `policy` or its defaults. A controller reports the result in the `ImagesAllowed` condition and stops nothing. Ignored on one machine, where `policy` is enough.

@@ -27,6 +27,8 @@ pub struct ListedAdvisories {
     pub source: String,
     /// The number of advisories.
     pub count: usize,
+    /// The number of records that were invalid, wholly or in part.
+    pub skipped: usize,
     /// When they were last updated.
     pub updated: Timestamp,
 }

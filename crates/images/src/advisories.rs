@@ -7,6 +7,7 @@
 
 mod age;
 mod build;
+mod built_in;
 mod exploits;
 mod export;
 mod group;
@@ -14,6 +15,7 @@ mod import;
 mod matching;
 mod merge;
 mod missing_severity;
+mod openbao;
 mod osv;
 mod range;
 mod reach;
@@ -28,6 +30,7 @@ mod update;
 use std::path::{Path, PathBuf};
 
 pub use build::Skipped;
+pub use built_in::BuiltInAdvisory;
 pub use export::export;
 pub use import::{ImportError, Imported, import, replace};
 pub use matching::Findings;
@@ -57,6 +60,18 @@ impl Database {
         let tables = Source::ALL.into_iter().map(|source| self.table(source));
         let found = tables.filter_map(Result::transpose);
         found.map(|table| table.map(|table| table.about)).collect()
+    }
+
+    /// Returns the sources that an update fetches unless others are named: KEV, and every source that is stored or
+    /// whose first download has failed. If none of them has advisories, adds [`Source::DEFAULT`].
+    pub fn sources_to_update(&self) -> Vec<Source> {
+        let is_known =
+            |it: &Source| it.path(&self.folder).exists() || it.pending(&self.folder).exists();
+        let is_new = !Source::ALL.iter().any(|it| it.is_of_osv() && is_known(it));
+        let is_wanted = |it: &Source| {
+            *it == Source::Exploited || is_known(it) || (is_new && Source::DEFAULT.contains(it))
+        };
+        Source::ALL.into_iter().filter(is_wanted).collect()
     }
 
     /// Opens a source's file. Returns `None` if it was never fetched or imported.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use jiff::Timestamp;
 use vaultyard_model::cluster::ImagePolicy;
 
-use crate::advisories::{Database, TableError};
+use crate::advisories::{BuiltInAdvisory, Database, TableError};
 use crate::container_analysis::merge;
 use crate::examine::Examined;
 use crate::finding::Finding;
@@ -98,7 +98,7 @@ pub async fn check(
     named: Digest,
     examined: &Examined,
     (policy, papers): (&ImagePolicy, &Papers),
-    (database, theirs): (&Database, Vec<Finding>),
+    (database, built_in, theirs): (&Database, &[BuiltInAdvisory], Vec<Finding>),
     now: Timestamp,
 ) -> Result<Verdict, CheckError> {
     let Examined { image, platform, created, inventory } = examined;
@@ -111,7 +111,7 @@ pub async fn check(
         }
     }
     let architecture = platform.as_ref().map(|platform| platform.architecture.as_str());
-    let ours = database.findings(inventory, architecture, now)?;
+    let ours = database.findings(inventory, architecture, built_in, now)?;
     let found = merge(ours.found, theirs);
     let facts = Facts {
         inventory,
@@ -121,7 +121,7 @@ pub async fn check(
         signed_by: &signed_by,
         statements: &papers.statements,
     };
-    Ok(judge(policy, &facts, now).with_unmatched(ours.unmatched))
+    Ok(judge(policy, &facts, now).with_gaps(ours.unmatched, &ours.asked, policy, now))
 }
 
 /// Fetches the manifests that may hold an image's signatures, with their signature layers.

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use vaultyard_model::cluster::Severity;
 
 use crate::finding::Finding;
-use crate::inventory::{Ecosystem, Package};
+use crate::inventory::{Ecosystem, Origin, Package};
 use crate::json::{self, NoJson};
 use vaultyard_registry::digest::Digest;
 
@@ -171,6 +171,7 @@ fn finding(id: &str, it: &Vulnerability, issue: &Issue, ecosystem: Ecosystem) ->
             source: None,
             path: issue.file_location.first().map(|it| it.file_path.clone()).unwrap_or_default(),
             functions: None,
+            origin: Origin::Release,
         },
         fixed: Some(issue.fixed_version.text()).filter(|it| !it.is_empty()),
         // Prefer the package's severity, unless it is unknown.

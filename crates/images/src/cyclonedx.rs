@@ -174,6 +174,7 @@ pub fn read(document: &Value) -> Result<Inventory, NoInventory> {
                 source: property(SOURCE).zip(property(SOURCE_VERSION)),
                 path: property(PATH).unwrap_or_default(),
                 functions: None,
+                origin: crate::inventory::Origin::Release,
             });
         }
     }
@@ -200,7 +201,15 @@ mod tests {
     fn package(ecosystem: Ecosystem, name: &str, version: &str, source: Option<&str>) -> Package {
         let source = source.map(|it| (it.to_owned(), version.to_owned()));
         let (name, version, path) = (name.to_owned(), version.to_owned(), "a/b".to_owned());
-        Package { ecosystem, name, version, source, path, functions: None }
+        Package {
+            ecosystem,
+            name,
+            version,
+            source,
+            path,
+            functions: None,
+            origin: crate::inventory::Origin::Release,
+        }
     }
 
     fn inventory() -> Inventory {

@@ -30,6 +30,16 @@ pub struct Finding {
     pub published: Option<Timestamp>,
     /// Whether the binary contains a function that the advisory lists, or `None` if that is unknown.
     pub reachable: Option<bool>,
-    /// The sources that report it: `osv`, `google`.
+    /// The sources that report it: `osv`, `google`, `built-in`.
     pub sources: Vec<String>,
+}
+
+/// The name of Vaultyard's version table in [`Finding::sources`].
+pub(crate) const BUILT_IN: &str = "built-in";
+
+impl Finding {
+    /// Returns whether only Vaultyard's version table reports it.
+    pub fn is_only_built_in(&self) -> bool {
+        self.sources == [BUILT_IN]
+    }
 }

@@ -5,8 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use vaultyard_model::Version;
 use vaultyard_model::cluster::{AllowedVulnerability, ImagePolicy, IncompleteScan, Severity};
 
+use crate::advisories::Source;
 use crate::container_analysis::ScanGap;
 use crate::finding::Finding;
 use crate::inventory::{Ecosystem, Inventory};
@@ -14,6 +16,7 @@ use crate::vex::{Statement, Status};
 use vaultyard_registry::digest::Digest;
 
 pub mod fix;
+mod gaps;
 mod image;
 mod messages;
 mod report;
@@ -58,6 +61,9 @@ pub struct Verdict {
     pub notes: Vec<Note>,
     /// The next time at which a deadline passes and may change the verdict.
     pub again: Option<Timestamp>,
+    /// The nearest supported upgrade that fixes the server's blocking vulnerabilities. Set by callers that know the
+    /// upgrade paths; see [`fix::server_fix`].
+    pub upgrade: Option<Version>,
 }
 
 /// One reason to refuse an image.
@@ -88,11 +94,15 @@ pub enum Refusal {
     NoAdvisories {
         /// The ecosystem of those packages.
         ecosystem: Ecosystem,
+        /// The source of their advisories, or `None` if their distribution is not supported.
+        source: Option<Source>,
     },
     /// The advisories for some of the image's packages are out of date.
     OldAdvisories {
         /// The ecosystem of those packages.
         ecosystem: Ecosystem,
+        /// The source of their advisories.
+        source: Option<Source>,
         /// The date of the advisories.
         updated: Timestamp,
         /// The maximum advisory age that the policy allows.
@@ -171,6 +181,10 @@ pub enum Exemption {
         /// The end of the grace period.
         until: Timestamp,
     },
+    /// Only Vaultyard's version table lists it, and the policy does not enforce that.
+    OnlyBuiltIn,
+    /// The module was built from the binary's own source tree, so its code may be newer than its version.
+    StaleVersion,
 }
 
 /// A non-blocking warning.
@@ -197,6 +211,27 @@ pub enum Note {
         /// The reason the findings are incomplete.
         why: String,
     },
+    /// CISA's KEV catalogue is missing, so exploited vulnerabilities are judged by their severity alone.
+    NoExploitData,
+    /// CISA's KEV catalogue is older than the policy allows for advisories.
+    OldExploitData {
+        /// The date of the catalogue.
+        updated: Timestamp,
+    },
+    /// Some records of a source were invalid.
+    SkippedRecords {
+        /// The source of the records.
+        source: Source,
+        /// Their number.
+        count: usize,
+    },
+    /// Vulnerabilities would block the image if the policy enforced Vaultyard's version table.
+    OnlyBuiltIn {
+        /// The server's module and version.
+        server: String,
+        /// The ids of the vulnerabilities.
+        ids: Vec<String>,
+    },
 }
 
 impl Refusal {
@@ -217,13 +252,6 @@ impl Refusal {
 }
 
 impl Verdict {
-    /// Adds a note for each unchecked item; see [`Findings::unmatched`](crate::advisories::Findings).
-    pub(crate) fn with_unmatched(mut self, unmatched: Vec<(String, String)>) -> Self {
-        let notes = unmatched.into_iter().map(|(what, why)| Note::NotLookedUp { what, why });
-        self.notes.extend(notes);
-        self
-    }
-
     /// Adds a refusal or a note if the findings of Container Analysis have a gap.
     #[must_use]
     pub fn with_scan_gap(mut self, gap: Option<ScanGap>, rule: IncompleteScan) -> Self {
@@ -258,6 +286,7 @@ pub fn judge(policy: &ImagePolicy, facts: &Facts<'_>, now: Timestamp) -> Verdict
         passed: Vec::new(),
         notes: Vec::new(),
         again: None,
+        upgrade: None,
     };
     let mut moments = BTreeSet::new();
     image::judge(policy, facts, now, &mut verdict, &mut moments);

@@ -31,6 +31,7 @@ pub use layer::{Layer, each_file, read_layer};
 pub use refused::LayerError;
 pub use standalone::read_program;
 
+use jiff::Timestamp;
 use vaultyard_registry::digest::Digest;
 
 /// The packages found in one image for one platform.
@@ -61,6 +62,20 @@ pub struct Package {
     pub path: String,
     /// The functions linked into that file, if it is a Go binary.
     pub functions: Option<Functions>,
+    /// The origin of its code.
+    pub origin: Origin,
+}
+
+/// The origin of a package's code, which determines how far its version can be trusted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Origin {
+    /// The release that its version names.
+    Release,
+    /// A commit at this time. Only a Go binary's main module records one.
+    Commit(Timestamp),
+    /// A directory in the repository of the Go binary's main module. Go ignores the version that `go.mod` requires for
+    /// it, so that version is often stale (<https://go.dev/ref/mod#go-mod-file-replace>).
+    SourceTree,
 }
 
 /// A package ecosystem, which determines the version ordering and the applicable advisories.

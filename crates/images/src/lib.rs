@@ -10,6 +10,7 @@ pub mod gate;
 pub mod inventory;
 mod json;
 pub mod sarif;
+pub mod servers;
 pub mod signature;
 pub mod versions;
 pub mod vex;

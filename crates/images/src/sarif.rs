@@ -151,7 +151,7 @@ fn result<'a>(id: &'a str, refused: bool, reason: &'a Reason, image: &str) -> Fi
         }
     };
     // A vulnerability within the limit is still present, so it is not suppressed.
-    let is_cleared = !refused && reason.kind != "withinLimit";
+    let is_cleared = !refused && !["withinLimit", "onlyBuiltIn"].contains(&reason.kind.as_str());
     let suppression = Suppression { kind: "external", justification: &reason.message };
     let uri = format!("{image}/{}", path.trim_start_matches(['.', '/']));
     let uri = utf8_percent_encode(uri.trim_end_matches('/'), PATH).to_string();

@@ -10,7 +10,7 @@ mod tests;
 
 use std::cmp::Ordering;
 
-pub use semantic::go_release;
+pub use semantic::{commit_time, go_release, untagged_commit};
 
 use crate::inventory::Ecosystem;
 
@@ -34,6 +34,14 @@ impl Ecosystem {
             Self::Rpm => rpm::order(left, right),
             Self::Go | Self::Rust => semantic::order(left, right),
         }
+    }
+
+    /// Returns the first of several fixed versions. A release is preferred to a commit, which cannot be installed.
+    pub(crate) fn first_fix(self, fixes: [Option<String>; 2]) -> Option<String> {
+        let is_commit = |it: &str| self == Self::Go && untagged_commit(it).is_some();
+        fixes.into_iter().flatten().min_by(|one, two| {
+            is_commit(one).cmp(&is_commit(two)).then_with(|| self.order(one, two))
+        })
     }
 
     /// Checks that this is a valid version.

@@ -8,14 +8,30 @@ use std::time::Duration;
 
 use vaultyard_manifest::{BUILT_IN, Cluster, OWNED_SETTINGS, Problem, Target, built_in, parse};
 use vaultyard_model::cluster::{
-    Bucket, Collector, Cpu, DnsPolicy, Encryption, FrontTls, GoogleLoadBalancer, GoogleName,
-    Guarded, Issuer, Limits, Monitoring, Network, ObjectName, PrivateCa, Requests, Resources,
-    RouteKind, Store, Transit, TransitLogin,
+    Bucket, BuiltInAdvisories, Collector, Cpu, DnsPolicy, Encryption, FrontTls, GoogleLoadBalancer,
+    GoogleName, Guarded, Issuer, Limits, Monitoring, Network, ObjectName, PrivateCa, Requests,
+    Resources, RouteKind, Store, Transit, TransitLogin,
 };
 use vaultyard_model::{ClusterName, Software, Value, Version};
 
 fn read(text: &str) -> Cluster {
     parse("test.yaml", text, Target::Local).unwrap_or_else(|findings| panic!("{findings}"))
+}
+
+#[test]
+fn a_strict_image_policy_enforces_the_version_table_by_default() {
+    for (policy, expected) in [
+        ("", BuiltInAdvisories::Warn),
+        ("builtInAdvisories: enforce", BuiltInAdvisories::Enforce),
+        ("maximumFixableSeverity: low", BuiltInAdvisories::Enforce),
+        ("maximumFixableSeverity: low, builtInAdvisories: warn", BuiltInAdvisories::Warn),
+    ] {
+        let cluster = read(&format!(
+            "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\n\
+             spec: {{images: {{policy: {{{policy}}}}}}}\n"
+        ));
+        assert_eq!(cluster.images.policy.unwrap().built_in_advisories, expected, "{policy}");
+    }
 }
 
 #[test]

@@ -34,8 +34,8 @@ pub use dns::{
 };
 pub use egress::{Egress, Peer, PeerPort};
 pub use images::{
-    AllowedVulnerability, ImagePolicy, ImageWatch, Images, IncompleteScan, Severity,
-    is_registry_of_google,
+    AllowedVulnerability, BuiltInAdvisories, ImagePolicy, ImageWatch, Images, IncompleteScan,
+    Severity, is_registry_of_google,
 };
 pub use ingress::{
     Collector, Front, FrontTls, GOOGLE_GATEWAY_CLASSES, GOOGLE_INGRESS_CLASSES, GoogleLoadBalancer,

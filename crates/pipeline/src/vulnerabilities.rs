@@ -15,6 +15,7 @@ use vaultyard_registry::store::Image;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
 use vaultyard_runtime::images::advisories;
 use vaultyard_runtime::images::gate::{Gate, Inventories};
+use vaultyard_runtime::images::remedies::{update_hint, warnings};
 use vaultyard_runtime::reconcilers::image_policy::judge_program;
 
 use crate::DeliveryContext;
@@ -51,6 +52,8 @@ impl Judged {
         let passed = self.verdict.passed.iter().filter(|it| it.why != Exemption::NotInProgram);
         refusing
             .chain(passed.map(|it| &it.finding))
+            // The version table changes with Vaultyard, which must not change an approved plan.
+            .filter(|it| !it.is_only_built_in())
             .map(|it| (it.id.as_str(), it.severity))
             .collect()
     }
@@ -88,14 +91,20 @@ pub(crate) async fn refuse(
     if cluster.images.policy.is_none() {
         return Ok(());
     }
-    match verdicts(context, environment, &cluster, inventories)
-        .await?
-        .into_iter()
-        .find_map(|it| it.refused)
-    {
-        Some(why) => Err(Failure::text(Kind::Refused, format!("{environment}: {why}"))),
-        None => Ok(()),
+    let images = context.release.1.images_of(environment.as_str());
+    let folder = advisories(context.images.advisories.as_deref())?;
+    for Judged { verdict, refused, .. } in judge(context, images, &cluster, inventories).await? {
+        warnings(&verdict, &folder).iter().for_each(|line| context.progress.warn(line));
+        let Some(why) = refused else { continue };
+        let refusal = Failure::text(Kind::Refused, format!("{environment}: {why}"));
+        return Err(match update_hint(&verdict, &folder) {
+            Some(hint) if verdict.refusals.iter().any(Refusal::is_about_advisories) => {
+                refusal.hint(hint)
+            }
+            _ => refusal,
+        });
     }
+    Ok(())
 }
 
 /// Compares two releases. Returns `None` if they run the same software.

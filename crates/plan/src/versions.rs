@@ -16,7 +16,7 @@ use vaultyard_model::{ServerName, Software, Version};
 
 pub use self::removed::{Lost, lost, plugins_come_first, removes_any};
 use self::table::{LATER_MINORS, MinorUpgrade, PAIRS, Release, WAYS};
-pub use self::vulnerable::{Vulnerable, outdated, vulnerable};
+pub use self::vulnerable::{Vulnerable, nearest_upgrade, outdated, vulnerable};
 
 const RESTORE: &str =
     "the only rollback is a snapshot from before the upgrade: `vaultyard rollback --restore`";

@@ -2,6 +2,8 @@
 
 pub mod gate;
 mod google_scan;
+pub mod remedies;
+pub(crate) mod version_table;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -17,7 +17,7 @@ fn import(home: &Home, more: &Value) {
         "severity": [{"type": "CVSS_V3", "score": "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H"}],
         "affected": [{
             "package": {"ecosystem": "Go", "name": "github.com/openbao/openbao"},
-            "ranges": [{"type": "SEMVER", "events": [{"introduced": "0"}, {"fixed": "2.99.1"}]}],
+            "ranges": [{"type": "SEMVER", "events": [{"introduced": "0"}, {"fixed": "2.7.99"}]}],
         }],
     });
     advisory.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
@@ -43,7 +43,9 @@ fn a_new_advisory_for_the_running_server_is_reported_with_the_fixed_version() {
     let mut cluster = Cluster::from_parts(home, &[]);
     wait_until_told(&mut cluster, "NotKnown", "`vaultyard images advisories update");
     import(cluster.home(), &json!({}));
-    wait_until_told(&mut cluster, "Refused", "`vaultyard upgrade --to 2.99.1`");
+    wait_until_told(&mut cluster, "Refused", "`vaultyard upgrade --to 2.7.99`");
     import(cluster.home(), &json!({"withdrawn": "2026-01-01T00:00:00Z"}));
     wait_until_told(&mut cluster, "Allowed", "the policy allows openbao 2.7.2");
+    wait_until_told(&mut cluster, "Allowed", "the KEV catalogue is missing");
+    wait_until_told(&mut cluster, "Allowed", "GHSA-h8fh-pmch-cjww");
 }

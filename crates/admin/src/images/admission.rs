@@ -1,5 +1,6 @@
 //! Image admission: copies an image to the mirror, if any, lists its packages in transit, and applies the policy.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use vaultyard_images::examine::Passing;
@@ -12,6 +13,7 @@ use vaultyard_registry::store::{Image, Store};
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
 use vaultyard_runtime::images::advisories;
 use vaultyard_runtime::images::gate::{Gate, Inventories, Listed};
+use vaultyard_runtime::images::remedies::warnings;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system::SystemClock;
 
@@ -24,7 +26,8 @@ use super::in_mirror;
 pub struct Admission<'a> {
     mirror: Option<&'a Repository>,
     registries: Registries,
-    gate: Option<Gate<'a>>,
+    /// The policy, and the directory with its advisories.
+    gate: Option<(Gate<'a>, PathBuf)>,
     inventories: Inventories,
     progress: &'a Progress,
 }
@@ -36,9 +39,9 @@ impl<'a> Admission<'a> {
         wanted: &'a cluster::Images,
         progress: &'a Progress,
     ) -> Result<Self, Failure> {
-        let gate = |policy| {
+        let gate = |policy| -> Result<_, Failure> {
             let folder = advisories(options.advisories.as_deref())?;
-            Gate::open(policy, &folder, SystemClock.now(), progress)
+            Ok((Gate::open(policy, &folder, SystemClock.now(), progress)?, folder))
         };
         Ok(Self {
             mirror: wanted.mirror.as_ref(),
@@ -83,11 +86,12 @@ impl<'a> Admission<'a> {
         listed: &Listed,
         stores: [&Store; 2],
     ) -> Result<(), Failure> {
-        let Some(gate) = &self.gate else { return Ok(()) };
+        let Some((gate, folder)) = &self.gate else { return Ok(()) };
         let verdict = gate.judge(listed, stores[0], stores[1]).await?;
         verdict.scan_warnings().for_each(|note| self.progress.warn(format!("warning: {note}")));
+        warnings(&verdict, folder).iter().for_each(|line| self.progress.warn(line));
         let fixed = gate.fixed((listed, &verdict), &stores, &mut self.inventories).await;
         let all = "run `vaultyard images check` to see all findings";
-        allowed(&verdict, image, fixed, Some(all))
+        allowed(&verdict, image, folder, fixed, Some(all))
     }
 }

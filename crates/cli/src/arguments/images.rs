@@ -202,9 +202,9 @@ Examples:
   vaultyard images advisories update --from https://mirror.example.com/osv Go")]
     Update {
         /// The sources: Go, Alpine, Debian, Ubuntu, "Red Hat", AlmaLinux, "Rocky Linux", crates.io, KEV, EPSS [default:
-        /// those already fetched; initially Go, Debian, Alpine, crates.io, KEV and EPSS]
+        /// KEV and those already fetched or attempted; initially Go, Debian, Alpine, crates.io, KEV and EPSS]
         sources: Vec<Source>,
-        /// Fetch OSV advisories from this mirror instead of osv.dev
+        /// Fetch all sources from this mirror, and contact no publisher
         #[arg(long, value_name = "URL")]
         from: Option<String>,
         #[command(flatten)]

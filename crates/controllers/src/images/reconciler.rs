@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use tokio::sync::watch;
 use tracing::warn;
 use vaultyard_images::advisories::Source;
-use vaultyard_images::gate::{Refusal, Verdict, fix};
+use vaultyard_images::gate::{Refusal, Verdict};
 use vaultyard_model::cluster::{ImagePolicy, ImageWatch};
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::{Cluster, chain};
@@ -22,6 +22,7 @@ use vaultyard_render::kubernetes::pull_secrets;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::images::gate::{Fixed, Gate, Inventories};
 use vaultyard_runtime::images::registries_with;
+use vaultyard_runtime::images::remedies::status_suffix;
 use vaultyard_runtime::progress::Progress;
 
 use super::advisories::Advisories;
@@ -76,6 +77,8 @@ pub(super) struct ImageWatcher {
     watched: watch::Receiver<Option<Watched>>,
     inventories: Inventories,
     advisories: Advisories,
+    /// The verdicts for the images that the last check allowed.
+    allowed: Vec<Verdict>,
 }
 
 impl ImageWatcher {
@@ -85,6 +88,7 @@ impl ImageWatcher {
             watched,
             inventories: Inventories::default(),
             advisories: Advisories::default(),
+            allowed: Vec::new(),
         }
     }
 
@@ -94,6 +98,7 @@ impl ImageWatcher {
         watched: &Watched,
         now: Timestamp,
     ) -> Result<Option<Waiting>, Failure> {
+        self.allowed.clear();
         let (mut all, mut sources) = (Vec::new(), BTreeSet::new());
         for name in watched.servers.iter().chain([&self.own]) {
             let image = watched.image(name).await?;
@@ -110,9 +115,15 @@ impl ImageWatcher {
         let gate = Gate::open(&watched.policy, Path::new(ADVISORIES_FOLDER), now, &quiet)?;
         for (name, store, listed) in all {
             let mut verdict = gate.judge(&listed, &store, &store).await?;
-            verdict.scan_warnings().for_each(|note| warn!("{note}"));
+            verdict
+                .scan_warnings()
+                .chain(verdict.advisory_warnings())
+                .for_each(|note| warn!("{note}"));
             verdict.refusals.sort_by_key(Refusal::is_inconclusive);
-            let Some(refused) = verdict.sentence(name) else { continue };
+            let Some(refused) = verdict.sentence(name) else {
+                self.allowed.push(verdict);
+                continue;
+            };
             if verdict.refusals.iter().all(Refusal::is_inconclusive) {
                 unknown.get_or_insert(refused);
                 continue;
@@ -132,7 +143,7 @@ fn way_out(own: &str, refused: &str, verdict: &Verdict, fixed: Option<Fixed>) ->
             return Some(format!("; `vaultyard apply` with `--image {image}` replaces it"));
         }
         Some(Fixed { version, image }) => (version.to_string(), image),
-        None => (fix::server_fix(verdict)?.1.to_owned(), "IMAGE".to_owned()),
+        None => (verdict.upgrade.as_ref()?.to_string(), "IMAGE".to_owned()),
     };
     let images = format!("--image {own} --server-image {image}");
     Some(format!("; `vaultyard upgrade --to {version} --target kubernetes {images}` replaces it"))
@@ -155,5 +166,10 @@ impl Reconciler for ImageWatcher {
             _ => watched.watch.interval,
         };
         ReconcileOutcome { did: None, waiting, next }
+    }
+
+    fn found(&self) -> Option<String> {
+        let warnings = status_suffix(self.allowed.iter());
+        (!warnings.is_empty()).then(|| format!("the policy allows the running images{warnings}"))
     }
 }

@@ -22,7 +22,7 @@ pub(super) struct Build {
     size: usize,
 }
 
-/// Advisories that were skipped, wholly or in part.
+/// Advisories that were skipped, wholly or in part, because they are invalid.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Skipped {
     /// The number of skipped advisories.
@@ -54,11 +54,25 @@ impl Skipped {
     }
 }
 
+/// Removes a UTF-8 byte order mark.
+pub(super) fn without_bom(text: &[u8]) -> &[u8] {
+    text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text)
+}
+
+/// Returns whether the text starts with a UTF-16 byte order mark.
+pub(super) fn is_utf16(text: &[u8]) -> bool {
+    matches!(text, [0xff, 0xfe, ..] | [0xfe, 0xff, ..])
+}
+
 impl Build {
     /// Adds one advisory in JSON. An invalid one is skipped and counted.
     pub(super) fn add(&mut self, name: &str, json: &[u8]) -> Result<(), TooMany> {
-        let advisory: Advisory = match serde_json::from_slice(json) {
+        let advisory: Advisory = match serde_json::from_slice(without_bom(json)) {
             Ok(advisory) => advisory,
+            Err(_) if is_utf16(json) => {
+                self.skipped.add(name, "it is encoded in UTF-16; convert it to UTF-8".to_owned());
+                return Ok(());
+            }
             Err(error) => {
                 self.skipped.add(name, format!("not a valid OSV advisory: {error}"));
                 return Ok(());
@@ -68,23 +82,25 @@ impl Build {
             self.skipped.add(name, "invalid id".to_owned());
             return Ok(());
         }
-        let mut sources = Vec::new();
+        let (mut sources, mut problem) = (Vec::new(), None);
         for affected in &advisory.affected {
             let Some(package) = &affected.package else { continue };
             let Some((source, release)) = Source::from_ecosystem(&package.ecosystem) else {
                 continue;
             };
             if !record::is_name(&package.name) {
-                self.skipped.add(&advisory.id, "invalid package name".to_owned());
+                problem = Some("invalid package name".to_owned());
                 continue;
             }
-            match Record::from_advisory(&advisory, affected, &package.name, record::rule(source)) {
-                Ok(record) => {
-                    self.keep(source, record::name_of_package(&release, &package.name), &record)?;
-                }
-                Err(error) => self.skipped.add(&advisory.id, error.to_string()),
-            }
+            let (record, why) =
+                Record::from_advisory(&advisory, affected, &package.name, record::rule(source));
+            self.keep(source, record::name_of_package(&release, &package.name), &record)?;
+            problem = problem.or(why);
             sources.push(source);
+        }
+        // A withdrawn advisory often has no versions left.
+        if let Some(why) = problem.filter(|_| advisory.withdrawn.is_none()) {
+            self.skipped.add(&advisory.id, why);
         }
         self.count += usize::from(!advisory.affected.is_empty());
         sources.sort_unstable();

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use jiff::Timestamp;
 use vaultyard_model::cluster::Severity;
 
+use super::openbao::Evidence;
 use super::record::Notice;
 use crate::finding::Finding;
 use crate::inventory::{Ecosystem, Package};
@@ -19,6 +20,25 @@ pub(super) struct Match {
     pub(super) reachable: Option<bool>,
     /// Whether it applies only to other platforms.
     pub(super) is_elsewhere: bool,
+    /// The values for [`Finding::sources`].
+    pub(super) sources: &'static [&'static str],
+    /// The weakest evidence from another record of the same vulnerability that overrules this match.
+    pub(super) refuted_by: Option<Evidence>,
+}
+
+impl Match {
+    /// Returns a match of an OSV record.
+    pub(super) fn new(id: &str, fixed: Option<&str>) -> Self {
+        Self {
+            id: id.to_owned(),
+            fixed: fixed.map(str::to_owned),
+            severity: None,
+            reachable: None,
+            is_elsewhere: false,
+            sources: &["osv"],
+            refuted_by: None,
+        }
+    }
 }
 
 /// The data merged so far for one vulnerability.
@@ -34,6 +54,7 @@ struct Group {
     published: Option<i64>,
     reachable: Option<bool>,
     is_elsewhere: bool,
+    sources: BTreeSet<&'static str>,
 }
 
 impl Group {
@@ -54,6 +75,7 @@ impl Group {
             published: notice.published,
             reachable: found.reachable,
             is_elsewhere: found.is_elsewhere,
+            sources: found.sources.iter().copied().collect(),
         }
     }
 
@@ -63,8 +85,8 @@ impl Group {
         if self.summary.is_empty() {
             self.summary = other.summary;
         }
-        let fixes = [self.fixed.take(), other.fixed].into_iter().flatten();
-        self.fixed = fixes.min_by(|one, two| rule.order(one, two));
+        self.fixed = rule.first_fix([self.fixed.take(), other.fixed]);
+        self.sources.extend(other.sources);
         self.severity = self.severity.max(other.severity);
         let scores = [self.score, other.score].into_iter().flatten();
         self.score = scores.max_by(f32::total_cmp);
@@ -90,7 +112,7 @@ impl Group {
             likelihood: None,
             published: self.published.and_then(|it| Timestamp::from_second(it).ok()),
             reachable: self.reachable,
-            sources: vec!["osv".to_owned()],
+            sources: self.sources.into_iter().map(str::to_owned).collect(),
         })
     }
 }

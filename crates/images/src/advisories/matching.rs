@@ -1,24 +1,20 @@
 //! Matches an image's packages against the advisories.
 
-use std::borrow::Cow;
+mod names;
+mod search;
+mod server;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use super::Database;
-use super::exploits;
-use super::group::{self, Match};
-use super::missing_severity;
-use super::reach::{is_here, reachable};
-use super::record::{self, Notice, Record};
+use self::search::Search;
+use super::record;
 use super::source::Source;
-use super::table::{About, Table, TableError};
+use super::table::{About, TableError};
+use super::{BuiltInAdvisory, Database, exploits, missing_severity};
 use crate::finding::Finding;
-use crate::inventory::{Ecosystem, Inventory, Package};
-use crate::versions::go_release;
-
-/// Applications whose advisories omit the module's later `/v2` suffix. Libraries have advisories per major version.
-const PROGRAMS: [&str; 2] = ["github.com/openbao/openbao", "github.com/hashicorp/vault"];
+use crate::inventory::Inventory;
 
 /// The result of matching an image.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -42,6 +38,7 @@ impl Database {
         &self,
         inventory: &Inventory,
         architecture: Option<&str>,
+        built_in: &[BuiltInAdvisory],
         now: Timestamp,
     ) -> Result<Findings, TableError> {
         let distribution = inventory.distribution.as_ref();
@@ -63,149 +60,32 @@ impl Database {
             findings.unmatched.push((format!("{ecosystem:?}"), why));
         }
         for ((source, release), packages) in sources {
-            let Some(table) = self.table(source)? else {
-                let why = format!("the advisories for {source} are missing; update or import them");
-                findings.unmatched.push((source.to_string(), why));
-                continue;
-            };
-            findings.asked.push(table.about.clone());
-            // The release may be newer than the advisories, or past its end of life.
-            if !table.has_any(&record::name_of_package(&release, "")) {
-                let why = format!(
-                    "{source} has no advisories for this release; check that it is supported"
-                );
-                findings.unmatched.push((release, why));
-                continue;
+            let table = self.table(source)?;
+            findings.asked.extend(table.as_ref().map(|it| it.about.clone()));
+            match &table {
+                None => {
+                    let why =
+                        format!("the advisories for {source} are missing; update or import them");
+                    findings.unmatched.push((source.to_string(), why));
+                }
+                // The release may be newer than the advisories, or past its end of life.
+                Some(table) if !table.has_any(&record::name_of_package(&release, "")) => {
+                    let why = format!(
+                        "{source} has no advisories for this release; check that it is supported"
+                    );
+                    findings.unmatched.push((release, why));
+                    continue;
+                }
+                Some(_) => {}
             }
-            let mut search = Search { table, release, architecture, now };
+            let mut search = Search { table, release, architecture, built_in, now };
             search.run(&packages, &mut findings)?;
         }
+        findings.unmatched.dedup();
         findings.found.sort_by(|one, two| (&one.package, &one.id).cmp(&(&two.package, &two.id)));
         missing_severity::join(self, &mut findings.found)?;
         let asked = exploits::join(self, &mut findings.found)?;
         findings.asked.extend(asked);
         Ok(findings)
-    }
-}
-
-struct Search<'a> {
-    table: Table,
-    release: String,
-    architecture: Option<&'a str>,
-    now: Timestamp,
-}
-
-impl Search<'_> {
-    fn run(&mut self, packages: &[&Package], findings: &mut Findings) -> Result<(), TableError> {
-        let mut matches = Vec::new();
-        for package in packages {
-            let mut found = Vec::new();
-            for (name, version) in numbered(package) {
-                if let Err(error) = package.ecosystem.check(&version) {
-                    findings.unmatched.push((package.name.clone(), error.to_string()));
-                    break;
-                }
-                self.look_up(package, name, &version, &mut found)?;
-            }
-            matches.push((*package, found));
-        }
-        let ids = matches.iter().flat_map(|(_, found)| found).map(|found| found.id.clone());
-        let notices = self.notices(ids.collect())?;
-        for (package, found) in &matches {
-            let with_notices = found.iter().filter_map(|it| Some((it, notices.get(&it.id)?)));
-            findings.found.extend(group::findings(package, &with_notices.collect::<Vec<_>>()));
-        }
-        Ok(())
-    }
-
-    fn look_up(
-        &mut self,
-        package: &Package,
-        name: &str,
-        version: &str,
-        found: &mut Vec<Match>,
-    ) -> Result<(), TableError> {
-        let rule = package.ecosystem;
-        let entry = record::name_of_package(&self.release, name);
-        let records = self.table.lines::<Record>(&entry)?;
-        for record in records.iter().filter(|it| it.affects(name, version, rule)) {
-            let here: Vec<_> =
-                record.imports.iter().filter(|it| is_here(it, self.architecture)).collect();
-            let new = Match {
-                id: record.id.clone(),
-                fixed: record.fixed(name, version, rule).map(str::to_owned),
-                severity: record.severity(),
-                reachable: reachable(&here, package.functions.as_ref()),
-                is_elsewhere: here.is_empty() && !record.imports.is_empty(),
-            };
-            // An advisory may list a package several times. It applies if any entry applies to this platform.
-            match found.iter_mut().find(|it| it.id == new.id) {
-                None => found.push(new),
-                Some(known) if known.is_elsewhere => *known = new,
-                Some(known) => {
-                    if !new.is_elsewhere {
-                        known.reachable = known.reachable.max(new.reachable);
-                        let fixes = [known.fixed.take(), new.fixed].into_iter().flatten();
-                        known.fixed = fixes.min_by(|one, two| rule.order(one, two));
-                    }
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Loads the details of these advisories, omitting withdrawn ones.
-    fn notices(&mut self, ids: BTreeSet<String>) -> Result<BTreeMap<String, Notice>, TableError> {
-        let mut entries: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-        for id in ids {
-            entries.entry(record::name_of_notice(&id)).or_default().insert(id);
-        }
-        let mut notices = BTreeMap::new();
-        for (entry, ids) in entries {
-            let with_notices = self.table.lines::<(String, Notice)>(&entry)?;
-            notices.extend(with_notices.into_iter().filter(|(id, _)| ids.contains(id)));
-        }
-        let now = self.now.as_second();
-        notices.retain(|_, notice| notice.withdrawn.is_none_or(|since| since > now));
-        Ok(notices)
-    }
-}
-
-/// Returns whether this is a kernel headers package. It shares the kernel's source package, but has none of the code
-/// that its thousands of advisories affect. grype skips these too.
-fn is_of_kernel(package: &Package) -> bool {
-    let name = package.name.as_str();
-    match package.ecosystem {
-        Ecosystem::Debian => name == "linux-libc-dev" || name.starts_with("linux-headers-"),
-        Ecosystem::Rpm => name == "kernel-headers",
-        _ => false,
-    }
-}
-
-/// Returns the names and versions under which advisories list a package.
-fn numbered(package: &Package) -> Vec<(&str, Cow<'_, str>)> {
-    if is_of_kernel(package) {
-        return Vec::new();
-    }
-    let own = (package.name.as_str(), Cow::from(&package.version));
-    let source = package.source.as_ref().map(|(name, version)| (name.as_str(), version.into()));
-    match package.ecosystem {
-        Ecosystem::Alpine | Ecosystem::Debian => vec![source.unwrap_or(own)],
-        // Red Hat lists binary packages, and Rocky Linux lists source packages.
-        Ecosystem::Rpm => {
-            [own].into_iter().chain(source.filter(|it| it.0 != package.name)).collect()
-        }
-        Ecosystem::Go if ["stdlib", "toolchain"].contains(&own.0) => {
-            vec![(own.0, go_release(&package.version))]
-        }
-        Ecosystem::Go => {
-            let older = PROGRAMS.into_iter().find(|program| {
-                let rest = own.0.strip_prefix(program).and_then(|it| it.strip_prefix("/v"));
-                rest.is_some_and(|it| it.bytes().all(|it| it.is_ascii_digit()))
-            });
-            let older = older.map(|name| (name, own.1.clone()));
-            [own].into_iter().chain(older).collect()
-        }
-        Ecosystem::Rust => vec![own],
     }
 }

@@ -16,7 +16,7 @@ pub(super) fn merge(old: Contents, new: Contents) -> Contents {
     let (count, texts) = (new.count + kept - outdated, texts.into_iter().collect());
     // A few new advisories say nothing about how current the others are.
     if new.tag.is_none() && kept * 2 > old.count {
-        return Contents { count, texts, ..old };
+        return Contents { count, texts, skipped: old.skipped.max(new.skipped), ..old };
     }
     Contents { count, texts, ..new }
 }

@@ -9,7 +9,6 @@ use super::range;
 use super::severity;
 use super::source::Source;
 use crate::inventory::Ecosystem;
-use crate::versions::NoVersion;
 use vaultyard_registry::digest::Digest;
 
 /// The maximum length of a summary, in characters.
@@ -24,60 +23,87 @@ pub(super) struct Record {
     pub(super) id: String,
     /// The affected version ranges, as encoded by [`range`].
     #[serde(rename = "r")]
-    ranges: String,
+    pub(super) ranges: String,
     /// Individual versions outside the ranges.
     #[serde(rename = "v", default, skip_serializing_if = "Vec::is_empty")]
     versions: Vec<String>,
     /// The ranges for versions that are not valid Go module versions. For example, OpenBao 2.5.4 has the path
     /// `github.com/openbao/openbao`, although Go requires the suffix `/v2`.
     #[serde(rename = "o", default, skip_serializing_if = "String::is_empty")]
-    others: String,
+    pub(super) others: String,
     #[serde(rename = "m", default, skip_serializing_if = "Vec::is_empty")]
     pub(super) imports: Vec<Import>,
     /// The distribution's severity for this package, as an index into [`Severity::ALL`].
     #[serde(rename = "s", default, skip_serializing_if = "Option::is_none")]
     severity: Option<usize>,
+    /// The reason why some affected versions are unknown.
+    #[serde(rename = "u", default, skip_serializing_if = "Option::is_none")]
+    pub(super) incomplete: Option<String>,
 }
 
 impl Record {
+    /// Returns the record, and any problem with its ranges.
     pub(super) fn from_advisory(
         advisory: &osv::Advisory,
         affected: &osv::Affected,
         package: &str,
         rule: Ecosystem,
-    ) -> Result<Self, NoVersion> {
-        let ranges = range::write(&affected.ranges, rule)?;
+    ) -> (Self, Option<String>) {
+        let range::Encoded { text: ranges, omitted, corrected } =
+            range::write(&affected.ranges, rule);
         // An invalid version cannot match any package.
         let is_single = |it: &&String| rule.check(it).is_ok() && !range::holds(&ranges, rule, it);
-        let versions = affected.versions.iter().filter(is_single).cloned().collect();
+        let versions: Vec<_> = affected.versions.iter().filter(is_single).cloned().collect();
         let specific = &affected.ecosystem_specific;
         let others = match advisory.id.starts_with(OF_GO) {
-            // Some are build names, which no package uses as its version.
-            true => others(advisory, specific, package, rule).unwrap_or_default(),
+            true => others(advisory, specific, package, rule),
             false => String::new(),
         };
         let word = severity::from_labels(&affected.severity, specific.urgency.as_deref(), "");
-        Ok(Self {
+        let is_empty = ranges.is_empty() && versions.is_empty() && others.is_empty();
+        let incomplete =
+            omitted.or_else(|| is_empty.then(|| "it lists no usable versions".to_owned()));
+        let problem = incomplete.clone().or(corrected);
+        let record = Self {
             id: advisory.id.clone(),
             ranges,
             versions,
             others,
             imports: specific.imports.clone(),
             severity: word.and_then(place),
-        })
+            incomplete,
+        };
+        (record, problem)
+    }
+
+    /// Returns whether the record is from Go's database.
+    pub(super) fn is_of_go(&self) -> bool {
+        self.id.starts_with(OF_GO)
+    }
+
+    /// Returns whether the version is listed individually.
+    pub(super) fn lists(&self, version: &str, rule: Ecosystem) -> bool {
+        self.versions.iter().any(|it| rule.order(it, version).is_eq())
+    }
+
+    /// Returns the RPM epoch of the record's versions.
+    pub(super) fn epoch(&self) -> &str {
+        let bounds = range::intervals(&self.ranges)
+            .map(|it| it.end.map_or(it.introduced, |end| end.version));
+        let mut versions = bounds.chain(self.versions.iter().map(String::as_str));
+        versions.find_map(|it| it.split_once(':')).map_or("0", |(epoch, _)| epoch)
     }
 
     /// Returns the ranges that apply to this version.
     fn ranges(&self, package: &str, version: &str) -> &str {
-        match self.id.starts_with(OF_GO) && !is_of_module(package, version) {
+        match self.is_of_go() && !is_of_module(package, version) {
             true => &self.others,
             false => &self.ranges,
         }
     }
 
     pub(super) fn affects(&self, package: &str, version: &str, rule: Ecosystem) -> bool {
-        range::holds(self.ranges(package, version), rule, version)
-            || self.versions.iter().any(|it| rule.order(it, version).is_eq())
+        range::holds(self.ranges(package, version), rule, version) || self.lists(version, rule)
     }
 
     /// Returns the lowest fixed version above this one.
@@ -95,20 +121,28 @@ fn place(severity: Severity) -> Option<usize> {
 }
 
 /// Returns the ranges for non-module versions. Uses Go's custom ranges if present. Otherwise the advisory has only a
-/// commit, and a release linked in its references is taken as the fix.
+/// commit, and each release linked in its references is taken as the fix for its minor version.
 fn others(
     advisory: &osv::Advisory,
     specific: &osv::EcosystemSpecific,
     package: &str,
     rule: Ecosystem,
-) -> Result<String, NoVersion> {
+) -> String {
     if !specific.custom_ranges.is_empty() {
-        return range::write(&specific.custom_ranges, rule);
+        // Invalid versions here are build names, which no package uses as its version.
+        return range::write(&specific.custom_ranges, rule).text;
     }
     let releases = format!("https://{package}/releases/tag/v");
     let named = advisory.references.iter().filter_map(|it| it.url.strip_prefix(&releases));
-    let named = named.filter(|it| rule.check(it).is_ok()).min_by(|one, two| rule.order(one, two));
-    Ok(named.map_or_else(String::new, |release| format!("i0 f{release}")))
+    let mut named: Vec<_> = named.filter(|it| rule.check(it).is_ok()).collect();
+    named.sort_by(|one, two| rule.order(one, two));
+    let minor = |release: &str| release.split('.').take(2).collect::<Vec<_>>().join(".");
+    named.dedup_by_key(|release| minor(release));
+    let ranges = named.iter().enumerate().map(|(index, release)| match index {
+        0 => format!("i0 f{release}"),
+        _ => format!("i{}.0-0 f{release}", minor(release)),
+    });
+    ranges.collect::<Vec<_>>().join(";")
 }
 
 /// Returns whether this is a valid version for the module path (<https://go.dev/ref/mod#major-version-suffixes>).
@@ -143,6 +177,19 @@ pub(super) struct Notice {
 }
 
 impl Notice {
+    /// Returns the details of an advisory for which only the id and the publication time are known.
+    pub(super) fn unrated(id: &str, published: jiff::Timestamp) -> Self {
+        Self {
+            vulnerabilities: vec![vec![id.to_owned()]],
+            summary: "Listed as a security fix in the server's release notes".to_owned(),
+            published: Some(published.as_second()),
+            withdrawn: None,
+            modified: None,
+            severity: None,
+            score: None,
+        }
+    }
+
     pub(super) fn from_advisory(advisory: &osv::Advisory) -> Self {
         let affected = advisory.affected.iter().flat_map(|it| &it.severity);
         let scored = severity::from_vectors(&advisory.severity)

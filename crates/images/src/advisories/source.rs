@@ -58,6 +58,10 @@ impl Source {
         Self::Likelihood,
     ];
 
+    /// The sources of a first update, which cover the default images of OpenBao, Vault and Vaultyard.
+    pub const DEFAULT: [Self; 6] =
+        [Self::Go, Self::Alpine, Self::Debian, Self::CratesIo, Self::Exploited, Self::Likelihood];
+
     /// Returns whether OSV publishes this source.
     pub const fn is_of_osv(self) -> bool {
         !matches!(self, Self::Exploited | Self::Likelihood)
@@ -91,6 +95,11 @@ impl Source {
         folder.join(self.file())
     }
 
+    /// Returns the path of the empty file that exists until the source's first download has succeeded.
+    pub(super) fn pending(self, folder: &Path) -> PathBuf {
+        self.path(folder).with_extension("pending")
+    }
+
     pub(super) fn file(self) -> String {
         format!("{}.advisories", self.as_str().replace(' ', ""))
     }
@@ -121,7 +130,7 @@ impl Source {
     }
 
     /// Returns the source and release for this ecosystem in this distribution, which is named as in `os-release`.
-    pub(super) fn for_packages(
+    pub(crate) fn for_packages(
         ecosystem: Ecosystem,
         distribution: Option<&(String, String)>,
     ) -> Option<(Self, String)> {

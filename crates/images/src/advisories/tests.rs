@@ -1,6 +1,9 @@
 //! Tests from advisory files to findings.
 
+mod gaps;
 mod input;
+mod openbao;
+mod rpm;
 mod server;
 
 use std::time::Duration;
@@ -15,7 +18,7 @@ use vaultyard_model::cluster::Severity;
 
 use super::*;
 use crate::finding::Finding;
-use crate::inventory::{Ecosystem, Inventory, Package};
+use crate::inventory::{Ecosystem, Inventory, Origin, Package};
 
 /// 2026-12-24.
 fn now() -> Timestamp {
@@ -30,6 +33,7 @@ fn package(ecosystem: Ecosystem, name: &str, version: &str) -> Package {
         source: None,
         path: "bin/program".to_owned(),
         functions: None,
+        origin: Origin::Release,
     }
 }
 
@@ -77,13 +81,24 @@ fn advisory(id: &str, ecosystem: &str, name: &str, events: &Value) -> Value {
     })
 }
 
+/// Returns an advisory with one range, such as `i0 f1.2.0`: each event is its kind's first letter and a version.
+fn ranged(id: &str, ecosystem: &str, name: &str, range: &str) -> Value {
+    let event = |text: &str| {
+        let (letter, version) = text.split_at(1);
+        let kind =
+            ["introduced", "fixed", "last_affected"].into_iter().find(|it| it.starts_with(letter));
+        json!({ kind.unwrap(): version })
+    };
+    advisory(id, ecosystem, name, &range.split(' ').map(event).collect())
+}
+
 fn with(mut advisory: Value, key: &str, value: Value) -> Value {
     advisory[key] = value;
     advisory
 }
 
 fn found(database: &Database, inventory: &Inventory) -> Vec<Finding> {
-    let findings = database.findings(inventory, Some("amd64"), now()).unwrap();
+    let findings = database.findings(inventory, Some("amd64"), &[], now()).unwrap();
     assert_eq!(findings.unmatched, []);
     findings.found
 }
@@ -205,10 +220,10 @@ fn advisories_for_other_platforms_are_not_findings() {
     let (_folder, database) = go_database();
     let go = |version| image("", [package(Ecosystem::Go, "stdlib", version)]);
     assert_eq!(found(&database, &go("1.23.5")), []);
-    let findings = database.findings(&go("1.23.5"), Some("ppc64le"), now()).unwrap().found;
+    let findings = database.findings(&go("1.23.5"), Some("ppc64le"), &[], now()).unwrap().found;
     assert_eq!(repairs(&findings), [("CVE-2025-22866", Some("1.23.6"))]);
     // The other advisory affects only Windows.
-    let findings = database.findings(&go("go1.12.1"), None, now()).unwrap().found;
+    let findings = database.findings(&go("go1.12.1"), None, &[], now()).unwrap().found;
     assert_eq!(repairs(&findings), [("CVE-2025-22866", Some("1.22.12"))]);
 }
 
@@ -251,7 +266,7 @@ fn packages_of_a_distribution_are_matched_by_their_source_and_release() {
         assert_eq!(repairs(&found(&database, &image)), [("CVE-2026-1", Some(fixed))]);
     }
     let old = image("debian 7", [installed(Ecosystem::Debian, "libssl1.0.0", "1.0.1e-2")]);
-    let findings = database.findings(&old, None, now()).unwrap();
+    let findings = database.findings(&old, None, &[], now()).unwrap();
     assert_eq!(findings.unmatched[0].0, "Debian:7");
     // Kernel headers do not match the kernel's advisories.
     let headers = installed(Ecosystem::Debian, "linux-libc-dev", "1.0");
@@ -295,7 +310,7 @@ fn advisories_with_a_common_name_are_one_finding() {
     assert_eq!(finding.published, "2026-12-01T00:00:00Z".parse().ok());
     // The advisory matches before its withdrawal.
     let before = "2026-12-22T00:00:00Z".parse().unwrap();
-    assert_eq!(database.findings(&image, None, before).unwrap().found.len(), 2);
+    assert_eq!(database.findings(&image, None, &[], before).unwrap().found.len(), 2);
 }
 
 #[test]
@@ -365,7 +380,7 @@ fn known_exploitation_is_added_to_a_finding() {
     let known: Vec<_> = findings.iter().map(|it| (it.exploited, it.likelihood)).collect();
     assert_eq!(known, [(true, None), (false, Some(0.97))]);
     let findings =
-        database.findings(&image("", [package(Ecosystem::Go, "a/b", "v1.0.0")]), None, now());
+        database.findings(&image("", [package(Ecosystem::Go, "a/b", "v1.0.0")]), None, &[], now());
     let asked: Vec<_> = findings.unwrap().asked.iter().map(|it| it.source).collect();
     assert_eq!(asked, [Source::Go, Source::Exploited, Source::Likelihood]);
 }
@@ -377,11 +392,12 @@ fn packages_without_an_advisory_source_are_reported() {
         package(Ecosystem::Go, "golang.org/x/crypto", "(devel)"),
         package(Ecosystem::Debian, "libssl3", "3.0.17-1"),
     ];
-    let findings = database.findings(&image("debian 12", packages.clone()), None, now()).unwrap();
+    let findings =
+        database.findings(&image("debian 12", packages.clone()), None, &[], now()).unwrap();
     let what: Vec<_> = findings.unmatched.iter().map(|(what, _)| what.as_str()).collect();
     assert_eq!(what, ["golang.org/x/crypto", "Debian"]);
     assert_eq!(findings.asked, database.sources().unwrap());
-    let findings = database.findings(&image("haiku 1", packages), None, now()).unwrap();
+    let findings = database.findings(&image("haiku 1", packages), None, &[], now()).unwrap();
     assert_eq!(findings.unmatched[0].1, "no advisory source supports packages of haiku 1");
 }
 

@@ -19,9 +19,9 @@ use super::table::Table;
 
 /// The base URL of OSV's archives.
 const OSV: &str = "https://osv-vulnerabilities.storage.googleapis.com";
-const KEV: &str =
-    "https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json";
-const EPSS: &str = "https://epss.empiricalsecurity.com/epss_scores-current.csv.gz";
+/// The URLs of the directories with CISA's and FIRST's files.
+const CISA: &str = "https://www.cisa.gov/sites/default/files/feeds";
+const FIRST: &str = "https://epss.empiricalsecurity.com";
 
 const CONNECTING: Duration = Duration::from_secs(10);
 /// The read timeout. A whole download may take longer.
@@ -77,22 +77,26 @@ pub enum UpdateError {
 impl Source {
     /// Returns the source's official feed.
     pub fn feed(self) -> Feed {
-        let address = match self {
-            Self::Exploited => KEV.to_owned(),
-            Self::Likelihood => EPSS.to_owned(),
-            _ => return self.feed_below(OSV),
-        };
-        Feed { source: self, address }
+        self.feed_below(match self {
+            Self::Exploited => CISA,
+            Self::Likelihood => FIRST,
+            _ => OSV,
+        })
     }
 
-    /// Returns the feed in a mirror of OSV's storage, such as `BASE/Red%20Hat/all.zip`.
+    /// Returns the feed in a mirror that uses the publishers' paths, such as `BASE/Red%20Hat/all.zip`.
     pub fn feed_below(self, base: &str) -> Feed {
-        let name = utf8_percent_encode(self.as_str(), IN_PATHS);
-        Feed { source: self, address: format!("{}/{name}/all.zip", base.trim_end_matches('/')) }
+        let path = match self {
+            Self::Exploited => "known_exploited_vulnerabilities.json".to_owned(),
+            Self::Likelihood => "epss_scores-current.csv.gz".to_owned(),
+            _ => format!("{}/all.zip", utf8_percent_encode(self.as_str(), IN_PATHS)),
+        };
+        Feed { source: self, address: format!("{}/{path}", base.trim_end_matches('/')) }
     }
 }
 
-/// Downloads the feeds that have changed. A failed feed does not affect the others.
+/// Downloads the feeds that have changed. A failed feed does not affect the others, and
+/// [`Database::sources_to_update`](super::Database::sources_to_update) includes it from then on.
 ///
 /// # Errors
 /// Returns [`UpdateError`] if the directory cannot be locked or the HTTP client cannot be created.
@@ -104,8 +108,18 @@ pub async fn update(
     let _lock = lock(folder)?;
     let http = client()?;
     let mut all = Vec::new();
+    // Record all new sources first, because the process may be interrupted.
+    for feed in feeds.iter().filter(|it| !it.source.path(folder).exists()) {
+        let pending = feed.source.pending(folder);
+        fs::write(&pending, "").await.map_err(ImportError::io(&pending))?;
+    }
     for feed in feeds {
-        all.push((feed.source, update_one(&http, folder, feed, now).await));
+        let updated = update_one(&http, folder, feed, now).await;
+        if updated.is_ok() {
+            // A leftover file has no effect once the source is stored.
+            let _ = fs::remove_file(feed.source.pending(folder)).await;
+        }
+        all.push((feed.source, updated));
     }
     Ok(all)
 }

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use vaultyard_model::cluster::ImagePolicy;
 
 use super::{CheckError, Papers};
-use crate::advisories::Database;
+use crate::advisories::{BuiltInAdvisory, Database};
 use crate::gate::{Facts, Verdict, judge};
 use crate::inventory::Inventory;
 
@@ -17,12 +17,12 @@ pub fn check_program(
     inventory: &Inventory,
     architecture: &str,
     policy: &ImagePolicy,
-    database: &Database,
+    (database, built_in): (&Database, &[BuiltInAdvisory]),
     now: Timestamp,
 ) -> Result<Verdict, CheckError> {
     let policy = ImagePolicy { signers: Vec::new(), oldest_image: None, ..policy.clone() };
     let papers = Papers::read(&policy)?;
-    let found = database.findings(inventory, Some(architecture), now)?;
+    let found = database.findings(inventory, Some(architecture), built_in, now)?;
     let facts = Facts {
         inventory,
         findings: &found.found,
@@ -31,5 +31,5 @@ pub fn check_program(
         signed_by: &[],
         statements: &papers.statements,
     };
-    Ok(judge(&policy, &facts, now).with_unmatched(found.unmatched))
+    Ok(judge(&policy, &facts, now).with_gaps(found.unmatched, &found.asked, &policy, now))
 }

@@ -2,35 +2,60 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use vaultyard_model::Version;
 
 use super::{Refusal, Verdict};
 use crate::inventory::{Ecosystem, Inventory, Package};
+use crate::servers::software;
+use crate::versions::{commit_time, untagged_commit};
 
-/// The Go modules of OpenBao and Vault.
-const SERVERS: [&str; 2] = ["github.com/openbao/openbao", "github.com/hashicorp/vault"];
 /// The crate of the Vaultyard binary.
 const VAULTYARD: &str = "vaultyard-cli";
 /// The maximum number of candidate tags. Each one requires a full scan.
 const MOST_CANDIDATES: usize = 3;
 
-/// Returns the lowest server version that fixes every fixable blocking vulnerability in the server module, and the
-/// refusal that requires it.
-pub fn server_fix(verdict: &Verdict) -> Option<(&Refusal, &str)> {
+/// The requirements for a release that fixes every fixable blocking vulnerability in the server module.
+pub struct ServerFix<'a> {
+    /// The refusal that requires the highest version.
+    pub refusal: &'a Refusal,
+    /// The vulnerable server.
+    pub package: &'a Package,
+    /// The highest of the fixes that are releases.
+    pub least: Option<Version>,
+    /// The time of the latest fix that is known only as a commit.
+    pub committed: Option<Timestamp>,
+}
+
+/// Returns `None` if the server module has no fixable blocking vulnerability.
+pub fn server_fix(verdict: &Verdict) -> Option<ServerFix<'_>> {
     let fixes = verdict.refusals.iter().filter_map(|refusal| {
         let Refusal::Vulnerable { finding, .. } = refusal else { return None };
-        is_server(&finding.package).then_some((refusal, finding.fixed.as_deref()?))
+        software(&finding.package)?;
+        Some((refusal, &finding.package, finding.fixed.as_deref()?))
     });
-    fixes.max_by(|(_, one), (_, other)| Ecosystem::Go.order(one, other))
+    // Of equal fixes, the last one is selected, and refusals are sorted worst first.
+    let (refusal, package, _) =
+        fixes.clone().rev().max_by(|one, other| Ecosystem::Go.order(one.2, other.2))?;
+    let fixes = fixes.map(|(_, _, fixed)| fixed);
+    let least = fixes.clone().filter_map(first_release).max();
+    Some(ServerFix { refusal, package, least, committed: fixes.filter_map(untagged_commit).max() })
+}
+
+/// Returns the first release with a fix. For the pseudo-version `2.7.3-0.20261026193227-9e0a0d3c3504`, that is 2.7.3.
+fn first_release(fixed: &str) -> Option<Version> {
+    let separators: &[_] = if commit_time(fixed).is_some() { &['-'] } else { &['+'] };
+    Version::new(fixed.split(separators).next()?).ok().filter(|_| untagged_commit(fixed).is_none())
 }
 
 /// Returns the lowest version that may pass, which can be the current one, because images get rebuilt. Returns `None`
 /// if no other image would help, or if the software's tag scheme is unknown.
 pub fn least(inventory: &Inventory, verdict: &Verdict) -> Option<Version> {
     verdict.refusals.iter().find(|it| it.is_vulnerability())?;
-    let own = inventory.packages.iter().find(|it| is_server(it) || it.name == VAULTYARD)?;
-    let least = server_fix(verdict).map_or(own.version.as_str(), |(_, fixed)| fixed);
-    Version::new(least.split('+').next()?).ok()
+    let own =
+        inventory.packages.iter().find(|it| software(it).is_some() || it.name == VAULTYARD)?;
+    let least = server_fix(verdict).and_then(|fix| fix.least);
+    least.or_else(|| Version::new(own.version.split('+').next()?).ok())
 }
 
 /// Returns the tags to try, smallest upgrade first: the latest patch release of each minor version.
@@ -42,12 +67,6 @@ pub fn candidates(tags: Vec<String>, least: &Version) -> Vec<(Version, String)> 
     releases.sort_unstable();
     let last: BTreeMap<_, _> = releases.into_iter().map(|it| (it.0.minor(), it)).collect();
     last.into_values().take(MOST_CANDIDATES).collect()
-}
-
-fn is_server(package: &Package) -> bool {
-    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
-    let mut rests = SERVERS.into_iter().filter_map(|own| package.name.strip_prefix(own));
-    rests.any(|rest| rest.is_empty() || rest.strip_prefix("/v").is_some_and(is_number))
 }
 
 #[cfg(test)]

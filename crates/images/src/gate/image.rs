@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use vaultyard_model::cluster::ImagePolicy;
 
 use super::{Facts, Note, Refusal, Verdict};
+use crate::advisories::Source;
 
 /// The directories of package databases.
 const PACKAGE_LISTS: [&str; 5] =
@@ -38,15 +39,17 @@ pub(super) fn judge(
     }
     let ecosystems: BTreeSet<_> = facts.inventory.packages.iter().map(|it| it.ecosystem).collect();
     for ecosystem in ecosystems {
+        let source = Source::for_packages(ecosystem, facts.inventory.distribution.as_ref())
+            .map(|(source, _)| source);
         let Some(&updated) = facts.advisories.get(&ecosystem) else {
-            refusals.push(Refusal::NoAdvisories { ecosystem });
+            refusals.push(Refusal::NoAdvisories { ecosystem, source });
             continue;
         };
         let limit = policy.oldest_advisories;
         let end = updated.saturating_add(limit).unwrap_or(Timestamp::MAX);
         moments.insert(end);
         if end <= now {
-            refusals.push(Refusal::OldAdvisories { ecosystem, updated, limit });
+            refusals.push(Refusal::OldAdvisories { ecosystem, source, updated, limit });
         }
     }
     if let Some(limit) = policy.oldest_image {

@@ -4,10 +4,13 @@ use std::fmt;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use vaultyard_model::Version;
 use vaultyard_model::cluster::Severity;
 use vaultyard_model::duration::Short;
 
 use super::{Excess, Exemption, Note, Refusal, Verdict};
+use crate::servers;
+use crate::versions::untagged_commit;
 
 const DAY: u64 = 24 * 60 * 60;
 
@@ -42,7 +45,10 @@ impl Verdict {
             1 => "; there is 1 more reason".to_owned(),
             more => format!("; there are {more} more reasons"),
         };
-        Some(format!("{image} is refused: {first}; {}{others}", first.remedy()))
+        Some(format!(
+            "{image} is refused: {first}; {}{others}",
+            first.remedy(self.upgrade.as_ref())
+        ))
     }
 }
 
@@ -83,10 +89,10 @@ impl fmt::Display for Refusal {
             Self::PackagesUnread { path, why } => {
                 write!(f, "its package database {path} cannot be read ({why})")
             }
-            Self::NoAdvisories { ecosystem } => {
+            Self::NoAdvisories { ecosystem, .. } => {
                 write!(f, "there are no advisories for its {} packages", ecosystem.as_str())
             }
-            Self::OldAdvisories { ecosystem, updated, limit } => write!(
+            Self::OldAdvisories { ecosystem, updated, limit, .. } => write!(
                 f,
                 "the advisories for its {} packages date from {}, and the maximum age is {}",
                 ecosystem.as_str(),
@@ -110,15 +116,25 @@ impl fmt::Display for Refusal {
 }
 
 impl Refusal {
-    /// Returns the remedy for this refusal.
-    fn remedy(&self) -> String {
+    /// Returns the remedy for this refusal. `upgrade` is [`Verdict::upgrade`].
+    fn remedy(&self, upgrade: Option<&Version>) -> String {
         match self {
             Self::Vulnerable { finding, .. } => match &finding.fixed {
                 Some(fixed) if finding.package.name == "stdlib" => {
                     format!("use an image built with Go {fixed} or later")
                 }
                 Some(fixed) => {
-                    format!("use an image with {} {fixed} or later", finding.package.name)
+                    let name = &finding.package.name;
+                    let is_server = servers::software(&finding.package).is_some();
+                    match (upgrade, untagged_commit(fixed)) {
+                        (Some(version), _) if is_server => {
+                            format!("use an image with {name} {version} or later")
+                        }
+                        (_, Some(time)) if is_server => {
+                            format!("use a version that was released after {}", Day(time))
+                        }
+                        _ => format!("use an image with {name} {fixed} or later"),
+                    }
                 }
                 None => {
                     "no fix is available: use an image without the package, or add an exception to \
@@ -128,6 +144,10 @@ impl Refusal {
             },
             Self::NotSigned { .. } => "sign it, or use a signed image".to_owned(),
             Self::PackagesUnread { .. } => "use an image that can be scanned completely".to_owned(),
+            Self::NoAdvisories { source: None, .. } => {
+                "use an image based on Alpine, Debian, Ubuntu, Red Hat, AlmaLinux or Rocky Linux"
+                    .to_owned()
+            }
             Self::NoAdvisories { .. } | Self::OldAdvisories { .. } => {
                 "update the advisories".to_owned()
             }
@@ -164,6 +184,8 @@ impl fmt::Display for Exemption {
             Self::WithinLimit { limit } => write!(f, "not worse than {limit}"),
             Self::Allowed(it) => write!(f, "allowed until {} by {}", Day(it.expires), it.owner),
             Self::Grace { until } => write!(f, "new, refused from {}", Day(*until)),
+            Self::OnlyBuiltIn => f.write_str("only in Vaultyard's version table"),
+            Self::StaleVersion => f.write_str("built from a directory, so its version is unknown"),
         }
     }
 }
@@ -179,6 +201,26 @@ impl fmt::Display for Note {
                 write!(f, "{what} was not checked for vulnerabilities: {why}")
             }
             Self::ScanIncomplete { why } => write!(f, "Google's findings may be incomplete: {why}"),
+            Self::NoExploitData => f.write_str(
+                "cannot identify known exploited vulnerabilities: the KEV catalogue is missing",
+            ),
+            Self::OldExploitData { updated } => write!(
+                f,
+                "cannot identify recently exploited vulnerabilities: the KEV catalogue dates from {}",
+                Day(*updated)
+            ),
+            Self::SkippedRecords { source, count } => {
+                write!(
+                    f,
+                    "invalid records were skipped, wholly or in part, when {source} was imported: {count}"
+                )
+            }
+            Self::OnlyBuiltIn { server, ids } => write!(
+                f,
+                "Vaultyard's version table lists vulnerabilities in {server} that OSV does not report: {} (set \
+                 `builtInAdvisories: enforce` in the policy to refuse them)",
+                ids.join(", ")
+            ),
         }
     }
 }

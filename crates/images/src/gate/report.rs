@@ -33,8 +33,9 @@ pub struct Report {
 #[serde(rename_all = "camelCase", default)]
 pub struct Reason {
     /// `exploited`, `fixable`, `unfixable`, `notSigned`, `packagesUnread`, `noAdvisories`, `oldAdvisories`, `oldImage`,
-    /// `ageUnknown`, `scanIncomplete`; `notInProgram`, `stated`, `withinLimit`, `allowed`, `grace`; `allowanceEnds`,
-    /// `unread`, `notLookedUp`, `scanIncomplete`.
+    /// `ageUnknown`, `scanIncomplete`; `notInProgram`, `stated`, `withinLimit`, `allowed`, `grace`, `onlyBuiltIn`,
+    /// `staleVersion`; `allowanceEnds`, `unread`, `notLookedUp`, `scanIncomplete`, `noExploitData`, `oldExploitData`,
+    /// `skippedRecords`, `onlyBuiltIn`.
     pub kind: String,
     /// A human-readable description.
     pub message: String,
@@ -152,10 +153,10 @@ impl From<&Refusal> for Reason {
             Refusal::PackagesUnread { path, .. } => {
                 Self { path: Some(path.clone()), ..new("packagesUnread") }
             }
-            Refusal::NoAdvisories { ecosystem } => {
+            Refusal::NoAdvisories { ecosystem, .. } => {
                 Self { ecosystem: Some(ecosystem.as_str().to_owned()), ..new("noAdvisories") }
             }
-            Refusal::OldAdvisories { ecosystem, updated, limit } => {
+            Refusal::OldAdvisories { ecosystem, updated, limit, .. } => {
                 let ecosystem = Some(ecosystem.as_str().to_owned());
                 Self { ecosystem, ..new("oldAdvisories").older(*limit, Some(*updated)) }
             }
@@ -179,6 +180,8 @@ impl From<&Exemption> for Reason {
             }
             Exemption::Allowed(by) => new("allowed").allowed(by),
             Exemption::Grace { until } => Self { until: Some(*until), ..new("grace") },
+            Exemption::OnlyBuiltIn => new("onlyBuiltIn"),
+            Exemption::StaleVersion => new("staleVersion"),
         }
     }
 }
@@ -192,6 +195,12 @@ impl From<&Note> for Reason {
             }
             Note::NotLookedUp { .. } => Self::new("notLookedUp", note),
             Note::ScanIncomplete { .. } => Self::new("scanIncomplete", note),
+            Note::NoExploitData => Self::new("noExploitData", note),
+            Note::OldExploitData { updated } => {
+                Self { since: Some(*updated), ..Self::new("oldExploitData", note) }
+            }
+            Note::SkippedRecords { .. } => Self::new("skippedRecords", note),
+            Note::OnlyBuiltIn { .. } => Self::new("onlyBuiltIn", note),
         }
     }
 }

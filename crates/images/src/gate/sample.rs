@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::*;
-use crate::inventory::Package;
+use crate::inventory::{Origin, Package};
 
 pub(crate) const DAY: u64 = 24 * 60 * 60;
 
@@ -43,6 +43,7 @@ pub(crate) fn package(ecosystem: Ecosystem, name: &str, version: &str) -> Packag
         source: None,
         path: path.to_owned(),
         functions: None,
+        origin: Origin::Release,
     }
 }
 

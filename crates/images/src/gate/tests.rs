@@ -1,7 +1,9 @@
 use proptest::prelude::*;
+use vaultyard_model::cluster::BuiltInAdvisories;
 
 use super::sample::*;
 use super::*;
+use crate::inventory::Origin;
 
 #[test]
 fn one_critical_vulnerability_with_a_fix_refuses_an_image() {
@@ -13,6 +15,27 @@ fn one_critical_vulnerability_with_a_fix_refuses_an_image() {
     assert_eq!(*why, Excess::Fixable { limit: Severity::Medium });
     assert!(!verdict.is_allowed());
     assert!(judged(&policy(), &[finding_without_harm()]).is_allowed());
+}
+
+#[test]
+fn the_version_table_alone_warns_unless_the_policy_enforces_it() {
+    let listed =
+        |id| Finding { sources: vec!["built-in".to_owned()], ..finding(id, Severity::Unknown) };
+    let findings = [listed("GHSA-1"), listed("GHSA-2")];
+    let verdict = judged(&policy(), &findings);
+    assert!(verdict.is_allowed());
+    let warnings: Vec<_> = verdict.advisory_warnings().map(ToString::to_string).collect();
+    assert!(matches!(&warnings[..], [one] if one.contains("GHSA-1, GHSA-2")), "{warnings:?}");
+    let enforced = ImagePolicy { built_in_advisories: BuiltInAdvisories::Enforce, ..policy() };
+    assert_eq!(judged(&enforced, &findings).refusals.len(), 2);
+}
+
+#[test]
+fn a_stale_version_blocks_only_for_an_exploited_vulnerability() {
+    let mut stale = finding("CVE-2026-1", Severity::Critical);
+    stale.package.origin = Origin::SourceTree;
+    assert_eq!(judged(&policy(), &[stale.clone()]).passed[0].why, Exemption::StaleVersion);
+    assert!(!judged(&policy(), &[Finding { exploited: true, ..stale }]).is_allowed());
 }
 
 #[test]
@@ -124,6 +147,7 @@ fn advisories_must_be_present_and_recent() {
     let found = refusals(
         &policy(),
         |it| {
+            it.distribution = Some(("debian".to_owned(), "12".to_owned()));
             it.packages = vec![
                 package(Ecosystem::Go, "stdlib", "1.26.4"),
                 package(Ecosystem::Debian, "libssl3", "3.0.17-1~deb12u2"),
@@ -132,8 +156,16 @@ fn advisories_must_be_present_and_recent() {
         None,
     );
     let updated = at("2026-12-20T00:00:00Z");
-    let old = Refusal::OldAdvisories { ecosystem: Ecosystem::Debian, updated, limit: days(3) };
-    assert_eq!(found, [old, Refusal::NoAdvisories { ecosystem: Ecosystem::Go }]);
+    let old = Refusal::OldAdvisories {
+        ecosystem: Ecosystem::Debian,
+        source: Some(Source::Debian),
+        updated,
+        limit: days(3),
+    };
+    assert_eq!(
+        found,
+        [old, Refusal::NoAdvisories { ecosystem: Ecosystem::Go, source: Some(Source::Go) }]
+    );
 }
 
 #[test]

@@ -4,7 +4,7 @@
 use std::io::{self, BufRead};
 
 use super::lines::{MOST_PACKAGES, each_line};
-use super::{Ecosystem, Package};
+use super::{Ecosystem, Origin, Package};
 
 /// Returns the installed packages.
 pub(super) fn read(input: &mut impl BufRead) -> io::Result<Vec<Package>> {
@@ -25,6 +25,7 @@ pub(super) fn read(input: &mut impl BufRead) -> io::Result<Vec<Package>> {
             version,
             path: String::new(),
             functions: None,
+            origin: Origin::Release,
         });
     };
     each_line(input, |line| match line.split_once(':') {

@@ -3,7 +3,9 @@
 use std::io::{self, BufRead, Read};
 
 use super::window::Window;
-use super::{Ecosystem, Package};
+use super::{Ecosystem, Origin, Package};
+use crate::servers::without_major;
+use crate::versions::commit_time;
 
 /// The magic bytes, at a 16-byte aligned address.
 pub(super) const MAGIC: &[u8] = b"\xff Go buildinf:";
@@ -67,6 +69,7 @@ fn parse(go: &str, lines: &str) -> BuildInfo {
     let mut main = None;
     let mut modules: Vec<Module<'_>> = Vec::new();
     let mut flags = String::new();
+    let mut committed = None;
     for line in lines.lines() {
         let mut words = line.split('\t');
         let mut next = || words.next().unwrap_or_default();
@@ -86,6 +89,8 @@ fn parse(go: &str, lines: &str) -> BuildInfo {
             ("build", setting, _) => {
                 if let Some(value) = setting.strip_prefix("-ldflags=") {
                     flags = unquoted(value);
+                } else if let Some(value) = setting.strip_prefix("vcs.time=") {
+                    committed = value.parse().ok();
                 }
             }
             _ => {}
@@ -97,9 +102,14 @@ fn parse(go: &str, lines: &str) -> BuildInfo {
     if modules.is_empty() && !found.path.starts_with("cmd/") {
         found.unread.push("its Go build information lists no modules".to_owned());
     }
+    let repository = main.and_then(|it| modules.get(it)).map(|it| without_major(it.path));
     for (index, module) in modules.iter().enumerate() {
         let Module { path, mut version, replaced } = *module;
         let mut linked = None;
+        let mut origin = Origin::Release;
+        if main == Some(index) {
+            origin = commit_time(version).or(committed).map_or(origin, Origin::Commit);
+        }
         if main == Some(index) && is_vague(version) {
             linked = linked_version(&flags, path);
             if linked.is_none() && says_nothing(version) {
@@ -112,12 +122,23 @@ fn parse(go: &str, lines: &str) -> BuildInfo {
                 // A fork. Advisories usually cover only the original, so list both.
                 false => found.packages.push(package(other, theirs)),
             },
-            // A directory has no version, so the replaced module's is the best available.
+            Some(_) if is_in_source_tree(module, repository) => origin = Origin::SourceTree,
+            // A copy of another project has no version, so the replaced module's is the best available.
             _ => {}
         }
-        found.packages.push(package(path, linked.as_deref().unwrap_or(version)));
+        let version = linked.as_deref().unwrap_or(version);
+        found.packages.push(Package { origin, ..package(path, version) });
     }
     found
+}
+
+/// Returns whether a module that is replaced by a directory is developed together with the main module: its path is
+/// inside that `repository`, or its version is a placeholder, as in Kubernetes.
+fn is_in_source_tree(module: &Module<'_>, repository: Option<&str>) -> bool {
+    let rest = repository.and_then(|it| module.path.strip_prefix(it));
+    rest.is_some_and(|it| it.starts_with('/'))
+        || module.version == "v0.0.0"
+        || module.version.ends_with("-00010101000000-000000000000")
 }
 
 fn package(name: &str, version: &str) -> Package {
@@ -128,6 +149,7 @@ fn package(name: &str, version: &str) -> Package {
         source: None,
         path: String::new(),
         functions: None,
+        origin: Origin::Release,
     }
 }
 
@@ -145,17 +167,9 @@ fn is_known(version: &str) -> bool {
     !version.is_empty() && version != "(devel)"
 }
 
-/// Returns whether a version is unknown, dirty, or a pseudo-version, which ends like `-20261026193227-9e0a0d3c3504`.
+/// Returns whether a version is unknown, dirty, or a pseudo-version.
 fn is_vague(version: &str) -> bool {
-    let plain = version.split('+').next().unwrap_or_default();
-    let mut words = plain.rsplit('-');
-    let all = |word: Option<&str>, length: usize, is: fn(&u8) -> bool| {
-        word.is_some_and(|it| it.len() >= length && it.as_bytes().iter().rev().take(length).all(is))
-    };
-    !is_known(version)
-        || version.contains("+dirty")
-        || (all(words.next(), 12, u8::is_ascii_hexdigit)
-            && all(words.next(), 14, u8::is_ascii_digit))
+    !is_known(version) || version.contains("+dirty") || commit_time(version).is_some()
 }
 
 /// Returns the version set through linker flags, such as `-X example.com/tool/version.Version=1.2.3`.
@@ -218,6 +232,20 @@ mod tests {
             ("d", "v1.0.0"),
         ];
         assert_eq!(versions(lines), expected.map(|(a, b)| (a.to_owned(), b.to_owned())));
+    }
+
+    #[test]
+    fn the_origin_of_each_module_is_recorded() {
+        let origins = |lines: &str| -> Vec<_> {
+            parse("go1.26.4", lines).packages.into_iter().skip(1).map(|it| it.origin).collect()
+        };
+        let commit = Origin::Commit("2026-10-26T19:32:27Z".parse().unwrap());
+        let lines = "mod\ta/v2\tv2.7.2\t\ndep\ta/sdk/v2\tv2.6.2\n=>\t./sdk\t(devel)\t\n\
+                     dep\tb\tv0.0.0\n=>\t./b\t(devel)\t\ndep\tab\tv1.0.0\n=>\t./copy\t(devel)\t\n\
+                     dep\ta/api\tv1.0.0\th1:x\nbuild\tvcs.time=2026-10-26T19:32:27Z\n";
+        let (tree, release) = (Origin::SourceTree, Origin::Release);
+        assert_eq!(origins(lines), [commit, tree, tree, release, release]);
+        assert_eq!(origins("mod\ta\tv0.0.0-20261026193227-9e0a0d3c3504+dirty\t\n"), [commit]);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use flate2::bufread::ZlibDecoder;
 use flate2::{Decompress, FlushDecompress, Status};
 use serde::Deserialize;
 
-use super::{Ecosystem, Package};
+use super::{Ecosystem, Origin, Package};
 
 /// The prefix of every decompressed list.
 const START: &[u8] = b"{\"packages\":[";
@@ -63,6 +63,7 @@ pub(super) fn read(input: &mut impl BufRead) -> io::Result<Option<Vec<Package>>>
         source: None,
         path: String::new(),
         functions: None,
+        origin: Origin::Release,
     };
     Ok(Some(used.map(package).collect()))
 }

@@ -3,7 +3,7 @@
 use std::io::{self, BufRead};
 
 use super::lines::{MOST_PACKAGES, each_line};
-use super::{Ecosystem, Package};
+use super::{Ecosystem, Origin, Package};
 
 #[derive(Default)]
 struct Paragraph {
@@ -61,6 +61,7 @@ impl Paragraph {
             version,
             path: String::new(),
             functions: None,
+            origin: Origin::Release,
         })
     }
 }

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 
 use super::lines::{LONGEST_LINE, MOST_PACKAGES};
 use super::sqlite::{Database, Value, array};
-use super::{Ecosystem, Package, rpm_old};
+use super::{Ecosystem, Origin, Package, rpm_old};
 
 /// The fields of a header that are used.
 const NAME: u32 = 1000;
@@ -67,5 +67,13 @@ fn package(header: &[u8]) -> Option<Package> {
         Some((parts.next()?.to_owned(), format!("{version}-{release}")))
     });
     let (ecosystem, path) = (Ecosystem::Rpm, String::new());
-    Some(Package { ecosystem, name, version, source, path, functions: None })
+    Some(Package {
+        ecosystem,
+        name,
+        version,
+        source,
+        path,
+        functions: None,
+        origin: Origin::Release,
+    })
 }

@@ -486,7 +486,7 @@ proptest::proptest! {
                 source: Some((name.clone(), path.clone())),
                 name,
                 path: path.clone(),
-                functions: None,
+                functions: None, origin: Origin::Release,
             })
             .collect();
         found.packages.sort();

@@ -5,6 +5,10 @@
 use std::borrow::Cow;
 use std::cmp::Ordering;
 
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+
 use super::digits;
 
 struct Parts<'a> {
@@ -73,6 +77,22 @@ fn order_before(left: &str, right: &str) -> Ordering {
             return found;
         }
     }
+}
+
+/// Returns the commit time in a pseudo-version, which ends like `20261026193227-9e0a0d3c3504`.
+pub fn commit_time(version: &str) -> Option<Timestamp> {
+    let (time, hash) = parts(version)?.before?.rsplit('.').next()?.split_once('-')?;
+    if time.len() != 14 || hash.len() < 12 || !hash.bytes().all(|it| it.is_ascii_hexdigit()) {
+        return None;
+    }
+    TimeZone::UTC.to_timestamp(DateTime::strptime("%Y%m%d%H%M%S", time).ok()?).ok()
+}
+
+/// Returns the commit time in a pseudo-version that follows no release, such as `v0.0.0-20261026193227-9e0a0d3c3504`.
+/// Comparing it with a release is meaningless.
+pub fn untagged_commit(version: &str) -> Option<Timestamp> {
+    commit_time(version)
+        .filter(|_| parts(version).is_some_and(|it| it.before.is_some_and(|it| !it.contains('.'))))
 }
 
 /// Converts a Go version to the form in advisories: `go1.27rc1` is `1.27.0-rc.1`, and `go1.26.4 X:boringcrypto`

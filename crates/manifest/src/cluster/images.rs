@@ -5,7 +5,9 @@ use jiff::tz::TimeZone;
 use vaultyard_model::cluster::{self, AllowedVulnerability, ImagePolicy, ImageWatch};
 
 use super::{optional, values};
-use crate::document::images::{Allowed, Images, IncompleteScan, Policy, Severity, Watch};
+use crate::document::images::{
+    Allowed, BuiltInAdvisories, Images, IncompleteScan, Policy, Severity, Watch,
+};
 use crate::scalar::Misread;
 
 pub(super) fn images(images: &Images) -> Result<cluster::Images, Misread> {
@@ -24,8 +26,9 @@ fn watch(watch: &Watch) -> Result<ImageWatch, Misread> {
 
 fn policy(policy: &Policy) -> Result<ImagePolicy, Misread> {
     let default = ImagePolicy::default();
+    let fixable = severity(policy.maximum_fixable_severity);
     Ok(ImagePolicy {
-        fixable: severity(policy.maximum_fixable_severity),
+        fixable,
         unfixable: severity(policy.maximum_unfixable_severity),
         grace: policy.grace_period.value()?,
         allowed: policy.allowed.iter().map(allowed).collect::<Result<_, _>>()?,
@@ -39,6 +42,13 @@ fn policy(policy: &Policy) -> Result<ImagePolicy, Misread> {
             Some(IncompleteScan::Refuse) => cluster::IncompleteScan::Refuse,
         },
         scan_timeout: optional(&policy.scan_timeout)?.unwrap_or(default.scan_timeout),
+        built_in_advisories: match policy.built_in_advisories {
+            // A limit this strict would reject most of these vulnerabilities once they are rated.
+            None if fixable < default.fixable => cluster::BuiltInAdvisories::Enforce,
+            None => default.built_in_advisories,
+            Some(BuiltInAdvisories::Warn) => cluster::BuiltInAdvisories::Warn,
+            Some(BuiltInAdvisories::Enforce) => cluster::BuiltInAdvisories::Enforce,
+        },
     })
 }
 

@@ -92,6 +92,20 @@ pub(crate) struct Policy {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "5m", "x-vaultyard-least" = "0s", "x-vaultyard-most" = "1h"))]
     pub(crate) scan_timeout: Option<FormattedString<Duration>>,
+    /// What happens if the server has a vulnerability that is in Vaultyard's version table, but not yet in OSV.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "enforce if maximumFixableSeverity is below medium, otherwise warn"))]
+    pub(crate) built_in_advisories: Option<BuiltInAdvisories>,
+}
+
+/// The consequence of a vulnerability that only Vaultyard's version table lists.
+#[derive(Debug, Clone, Copy, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum BuiltInAdvisories {
+    /// A warning is printed.
+    Warn,
+    /// The policy applies, as to any other unrated vulnerability.
+    Enforce,
 }
 
 /// The consequence of a scan without a result.
@@ -117,6 +131,7 @@ impl Default for Policy {
             vex: Vec::new(),
             incomplete_scan: None,
             scan_timeout: None,
+            built_in_advisories: None,
         }
     }
 }

@@ -53,6 +53,17 @@ pub struct ImagePolicy {
     pub incomplete_scan: IncompleteScan,
     /// The timeout for a Container Analysis scan.
     pub scan_timeout: Duration,
+    /// The action for a vulnerability that only Vaultyard's version table lists.
+    pub built_in_advisories: BuiltInAdvisories,
+}
+
+/// The action for a vulnerability that only Vaultyard's version table lists, and that therefore has no rating.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BuiltInAdvisories {
+    /// Print a warning.
+    Warn,
+    /// Apply the policy, as to any other unrated vulnerability.
+    Enforce,
 }
 
 /// The action for a scan that has failed, is unfinished, or cannot be read.
@@ -77,6 +88,7 @@ impl Default for ImagePolicy {
             statements: Vec::new(),
             incomplete_scan: IncompleteScan::Warn,
             scan_timeout: Duration::from_secs(300),
+            built_in_advisories: BuiltInAdvisories::Warn,
         }
     }
 }

@@ -2,7 +2,7 @@
 //! are rejected.
 
 use jiff::civil::{Date, date};
-use vaultyard_model::{Minor, Software};
+use vaultyard_model::{Minor, Software, Version};
 
 use super::UpgradePath;
 
@@ -16,6 +16,13 @@ pub struct Release {
     pub minor: Minor,
     /// The first patch level.
     pub patch: u64,
+}
+
+impl Release {
+    /// Returns the first version.
+    pub fn version(self) -> Option<Version> {
+        Version::new(&format!("{}.{}", self.minor, self.patch)).ok()
+    }
 }
 
 const fn release(major: u64, minor: u64, patch: u64) -> Release {
@@ -114,44 +121,65 @@ pub struct SecurityFix {
     pub software: Software,
     /// The first fixed release of each minor version, in ascending order. Earlier minor versions are affected.
     pub since: &'static [Release],
-    /// The IDs of the fixed advisories.
+    /// The date of these releases.
+    pub released: Date,
+    /// The IDs of the fixed advisories, with optional descriptions.
     pub what: &'static str,
     /// The source of this row.
     pub source: &'static str,
 }
 
+impl SecurityFix {
+    /// Returns the IDs of the fixed advisories.
+    pub fn ids(&self) -> impl Iterator<Item = &'static str> + use<> {
+        self.what.split([' ', ',']).filter(|it| it.starts_with("GHSA-") || it.starts_with("CVE-"))
+    }
+}
+
 /// The known security fixes, newest first.
-pub const SECURITY_FIXES: [SecurityFix; 5] = [
+pub const SECURITY_FIXES: [SecurityFix; 6] = [
     SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 6), release(2, 7, 3)],
+        released: date(2026, 11, 19),
         what: "GHSA-h8fh-pmch-cjww (standbys forward generate-root and rekey without a token), GHSA-fgmw-h9wp-wc7g",
-        source: "OpenBao's release notes, v2.6.6 and v2.7.3, of 2026-11-19",
+        source: "OpenBao's release notes, v2.6.6 and v2.7.3",
     },
     SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 5), release(2, 7, 2)],
+        released: date(2026, 10, 26),
         what: "GHSA-736f-82w7-hj22, GHSA-q824-44ff-f5j5, GHSA-h76r-48x5-36hg",
-        source: "OpenBao's release notes, v2.6.5 and v2.7.2, of 2026-10-26",
+        source: "OpenBao's release notes, v2.6.5 and v2.7.2",
     },
     SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 4), release(2, 7, 1)],
+        released: date(2026, 10, 1),
         what: "GHSA-3237-j65r-m5rp, GHSA-q74w-hv5x-6hxf, GHSA-7m59-mp95-w6ph, GHSA-5v22-543h-wg96, GHSA-gf3j-hm38-jhh5",
-        source: "OpenBao's release notes, v2.6.4 and v2.7.1, of 2026-10-01",
+        source: "OpenBao's release notes, v2.6.4 and v2.7.1",
     },
     SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 3), release(2, 7, 0)],
-        what: "GHSA-fg5x-7whg-6c28, GHSA-j6wc-jpvg-xfxq, GHSA-cg72-x35g-xfp8, GHSA-hr5j-3j78-4vh2, GHSA-mjch-vcw3-hhmf \
-               and four others",
-        source: "OpenBao's release notes, v2.6.3 and v2.7.0, of 2026-09-23",
+        released: date(2026, 9, 23),
+        what: "GHSA-fg5x-7whg-6c28, GHSA-j6wc-jpvg-xfxq, GHSA-cg72-x35g-xfp8, GHSA-hr5j-3j78-4vh2, GHSA-mjch-vcw3-hhmf, \
+               GHSA-x8fg-h69x-p28f, GHSA-2cjw-94fw-wqjx, GHSA-8xxq-mq9m-xmhw, GHSA-8gmq-wv9h-fcwp",
+        source: "OpenBao's release notes, v2.6.3 and v2.7.0",
     },
     SecurityFix {
         software: Software::OpenBao,
         since: &[release(2, 6, 2)],
+        released: date(2026, 8, 18),
         what: "GHSA-rh46-vc3j-w2w3, GHSA-g892-p242-8g86",
-        source: "OpenBao's release notes, v2.6.2, of 2026-08-18",
+        source: "OpenBao's release notes, v2.6.2",
+    },
+    SecurityFix {
+        software: Software::OpenBao,
+        since: &[release(2, 6, 0)],
+        released: date(2026, 7, 14),
+        what: "GHSA-34fc-gh42-pj53, GHSA-59w7-v8rr-pr4p, GHSA-xp3c-3jw3-4vcr, GHSA-444v-8vxr-p36h",
+        source: "OpenBao's release notes, v2.6.0",
     },
 ];
 

@@ -8,6 +8,7 @@ use jiff::civil::Date;
 use vaultyard_model::{Software, Version};
 
 use super::table::{AS_OF, Release, SECURITY_FIXES, SecurityFix};
+use super::upgrade_path;
 
 /// The number of days for which the table counts as current.
 const FRESH_DAYS: i64 = 180;
@@ -36,6 +37,23 @@ pub fn vulnerable(software: Software, version: &Version) -> Option<Vulnerable> {
 fn fixed_release(row: &SecurityFix, version: &Version) -> Option<Release> {
     let has = Release { minor: version.minor(), patch: version.patch() };
     row.since.iter().copied().find(|since| since.minor >= has.minor).filter(|since| has < *since)
+}
+
+/// Returns the lowest version that `from` can be upgraded to, among `least` and the later releases in the table. If a fix
+/// is known only by the date of its commit, the version must also have been released after that date.
+pub fn nearest_upgrade(
+    software: Software,
+    from: &Version,
+    least: &Version,
+    committed: Option<Date>,
+) -> Option<Version> {
+    let rows = SECURITY_FIXES.iter().filter(|row| row.software == software);
+    let rows = rows.filter(|row| committed.is_none_or(|day| row.released > day));
+    let listed = rows.flat_map(|row| row.since).filter_map(|release| release.version());
+    let candidates = listed.chain(committed.is_none().then(|| least.clone()));
+    candidates
+        .filter(|to| to >= least && to > from && upgrade_path(software, from, to).is_ok())
+        .min()
 }
 
 impl Display for Vulnerable {
@@ -93,6 +111,22 @@ mod tests {
             assert_eq!(warning_for(Software::OpenBao, version), None, "{version}");
         }
         assert_eq!(warning_for(Software::Vault, "1.21.1"), None);
+    }
+
+    #[test]
+    fn the_nearest_upgrade_is_one_that_is_supported() {
+        let version = |text| Version::new(text).unwrap();
+        for (from, least, committed, expected) in [
+            ("2.7.2", "2.7.9", None, Some("2.7.9")),
+            ("2.5.5", "2.6.0", None, Some("2.6.3")),
+            ("2.6.1", "2.6.1", Some(date(2026, 9, 25)), Some("2.6.4")),
+            ("2.7.2", "2.7.2", Some(AS_OF), None),
+            ("2.7.2", "2.99.1", None, None),
+        ] {
+            let found =
+                nearest_upgrade(Software::OpenBao, &version(from), &version(least), committed);
+            assert_eq!(found, expected.map(version), "{from} {least}");
+        }
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use vaultyard_images::advisories::Database;
+use vaultyard_images::advisories::{BuiltInAdvisory, Database};
 use vaultyard_images::check::{Papers, check};
 use vaultyard_images::examine::{Examined, examine_all};
 use vaultyard_images::gate::{Verdict, fix};
@@ -16,6 +16,7 @@ use vaultyard_registry::name::Version;
 use vaultyard_registry::store::{Image, Store};
 
 use super::google_scan::{Deadline, Query, Scan};
+use super::version_table;
 use crate::failure::{Failure, bad_input, failed};
 use crate::progress::Progress;
 
@@ -74,6 +75,7 @@ pub struct Gate<'a> {
     policy: &'a ImagePolicy,
     papers: Papers,
     database: Database,
+    built_in: Vec<BuiltInAdvisory>,
     now: Timestamp,
     progress: &'a Progress,
 }
@@ -90,12 +92,13 @@ impl<'a> Gate<'a> {
         progress: &'a Progress,
     ) -> Result<Self, Failure> {
         let papers = Papers::read(policy).map_err(bad_input)?;
-        Ok(Self { policy, papers, database: Database::at(advisories), now, progress })
+        let (database, built_in) = (Database::at(advisories), version_table::advisories());
+        Ok(Self { policy, papers, database, built_in, now, progress })
     }
 
     /// Returns the verdict for the first rejected platform, or else the last: pods may run on any of them. The image
     /// and its signatures are in `store`. If that or its `origin` is one of Google's registries, this waits for Google's
-    /// scan. Callers must show [`Verdict::scan_warnings`].
+    /// scan. Callers must show [`Verdict::scan_warnings`] and [`Verdict::advisory_warnings`].
     ///
     /// # Errors
     /// Fails if advisories or signatures cannot be read, or the image has no platform.
@@ -130,16 +133,23 @@ impl<'a> Gate<'a> {
             let (image, expected) = (examined.image.digest, is_expected(examined));
             let query = Query { image, expected, deadline, progress: self.progress };
             let Scan { findings, gap } = query.run(&places).await;
-            let (rules, known) = ((self.policy, &self.papers), (&self.database, findings));
+            let (rules, known) =
+                ((self.policy, &self.papers), (&self.database, &*self.built_in, findings));
             let verdict = check(store, listed.digest, examined, rules, known, self.now).await;
             let mut verdict =
                 verdict.map_err(failed)?.with_scan_gap(gap, self.policy.incomplete_scan);
             verdict.notes.extend(last.iter().flat_map(Verdict::scan_warnings).cloned());
+            for note in last.iter().flat_map(Verdict::advisory_warnings) {
+                if !verdict.notes.contains(note) {
+                    verdict.notes.push(note.clone());
+                }
+            }
             if !last.insert(verdict).is_allowed() {
                 break;
             }
         }
-        last.ok_or_else(|| failed(NoPlatform(format!("{}@{}", store.place(), listed.digest))))
+        last.map(version_table::with_upgrade)
+            .ok_or_else(|| failed(NoPlatform(format!("{}@{}", store.place(), listed.digest))))
     }
 
     /// Searches the tags of these repositories for a release that the policy allows. Errors are ignored, because the
@@ -150,11 +160,13 @@ impl<'a> Gate<'a> {
         stores: &[&Store],
         inventories: &mut Inventories,
     ) -> Option<Fixed> {
-        let least = fix::least(&listed.platforms.first()?.inventory, verdict)?;
+        let inventory = &listed.platforms.first()?.inventory;
+        let least = fix::least(inventory, verdict)?;
         let search = async {
             for &store in stores {
                 let Store::Registry(repository) = store else { continue };
-                let tags = repository.tags().await.unwrap_or_default();
+                let mut tags = repository.tags().await.unwrap_or_default();
+                tags.retain(|tag| !version_table::is_unreachable(inventory, tag));
                 for (version, tag) in fix::candidates(tags, &least) {
                     self.progress.waiting(format!("checking the image {}:{tag}", store.place()));
                     let image =

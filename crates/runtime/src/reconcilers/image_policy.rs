@@ -14,7 +14,7 @@ use jiff::Timestamp;
 use tokio::sync::watch;
 use vaultyard_images::Inventory;
 use vaultyard_images::advisories::Database;
-use vaultyard_images::check::check_program;
+use vaultyard_images::check::{CheckError, check_program};
 use vaultyard_images::gate::Verdict;
 use vaultyard_images::inventory::read_program;
 use vaultyard_model::cluster::ImagePolicy;
@@ -22,6 +22,7 @@ use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::{Cluster, Version, chain};
 
 use crate::failure::{Failure, cannot, failed};
+use crate::images::version_table;
 
 /// The interval between checks for changed advisories.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
@@ -94,7 +95,8 @@ impl ImagePolicyReconciler {
             return Ok(());
         }
         let listed = std::mem::take(&mut self.listed);
-        let work = move || judge(of, &folder, listed, now);
+        let database = Database::at(&folder);
+        let work = move || judge(of, &database, listed, now);
         let (of, listed, verdicts) = tokio::task::spawn_blocking(work)
             .await
             .map_err(|it| messages::unknown(it.to_string()))?;
@@ -104,7 +106,7 @@ impl ImagePolicyReconciler {
             Err(why) => (Some(now), Err(messages::unknown(why))),
             Ok(verdicts) => {
                 let again = verdicts.iter().filter_map(|(_, verdict)| verdict.again).min();
-                (again, messages::status_message(software, &verdicts, self.folder.as_deref()))
+                (again, messages::status_message(software, &verdicts, &folder))
             }
         };
         self.judged = Some(Judged { of, again, status_text });
@@ -118,11 +120,11 @@ type Verdicts = Vec<(Version, Verdict)>;
 /// Evaluates all binaries, blocking for up to a few seconds. Drops cached inventories that are not in use.
 fn judge(
     basis: Basis,
-    folder: &Path,
+    database: &Database,
     mut before: Listed,
     now: Timestamp,
 ) -> (Basis, Listed, Result<Verdicts, String>) {
-    let (database, mut listed) = (Database::at(folder), Listed::new());
+    let mut listed = Listed::new();
     let mut one = |path: &PathBuf, version: &Version| {
         let wrong = |why: &dyn std::fmt::Display| format!("{}: {why}", path.display());
         let stamp = stamp(path).ok_or_else(|| wrong(&"cannot read the file"))?;
@@ -130,8 +132,7 @@ fn judge(
             Some(known) => known,
             None => Arc::new(list(path, stamp.1, version).map_err(|why| wrong(&why))?),
         };
-        let verdict =
-            check_program(&inventory, messages::architecture(), &basis.policy, &database, now);
+        let verdict = check(&inventory, &basis.policy, database, now);
         listed.insert(stamp, inventory);
         verdict.map(|verdict| (version.clone(), verdict)).map_err(|why| chain(&why))
     };
@@ -153,7 +154,18 @@ pub fn judge_program(
     let size = fs::metadata(path).map_err(cannot("read", path))?.len();
     let inventory =
         list(path, size, version).map_err(std::io::Error::other).map_err(cannot("list", path))?;
-    check_program(&inventory, messages::architecture(), policy, database, now).map_err(failed)
+    check(&inventory, policy, database, now).map_err(failed)
+}
+
+fn check(
+    inventory: &Inventory,
+    policy: &ImagePolicy,
+    database: &Database,
+    now: Timestamp,
+) -> Result<Verdict, CheckError> {
+    let advisories = (database, &*version_table::advisories());
+    check_program(inventory, messages::architecture(), policy, advisories, now)
+        .map(version_table::with_upgrade)
 }
 
 fn list(path: &Path, size: u64, version: &Version) -> Result<Inventory, String> {

@@ -1,6 +1,7 @@
 //! The known differences between Vaultyard's results and those of syft, grype, Trivy and govulncheck, with reasons.
 
 use vaultyard_e2e::images::answers::Depth;
+use vaultyard_plan::versions::table::{SECURITY_FIXES, SecurityFix};
 
 use crate::differences::{Difference, Kind, Peer};
 
@@ -44,6 +45,14 @@ pub(crate) const REASONS: &[Reason] = &[
                 "0.0.0-20260818154305-dd9c19c37a87"
             };
             is_package(it, "github.com/openbao/openbao") && it.package.version == version
+        },
+        depends_on_machine: false,
+    },
+    Reason {
+        why: "Vaultyard's version table lists OpenBao's advisories before OSV does; the others have only OSV's",
+        explains: |it| {
+            let mut listed = SECURITY_FIXES.iter().flat_map(SecurityFix::ids);
+            it.kind == Kind::OnlyOurs && listed.any(|id| it.advisory.as_deref() == Some(id))
         },
         depends_on_machine: false,
     },

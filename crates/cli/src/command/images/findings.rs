@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Duration;
 
 use vaultyard_daemon::document::named_or_default;
 use vaultyard_images::gate::{Note, Refusal, Report, Row, Verdict};
@@ -13,29 +12,27 @@ use vaultyard_runtime::document;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::images::advisories;
 use vaultyard_runtime::images::gate::{Fixed, Gate, Inventories, Listed};
+use vaultyard_runtime::images::remedies::{update_hint, warnings};
 use vaultyard_runtime::system::SystemClock;
 
 use super::{read, unread};
 use crate::arguments::images::{Findings, FindingsFormat, OneImage};
 use crate::arguments::{Format, Target};
 use crate::output;
-use vaultyard_admin::images::verdict::{UPDATE, allowed};
+use vaultyard_admin::images::verdict::allowed;
 
 /// Prints the known vulnerabilities without enforcing a policy.
 pub(super) async fn scan(asked: &OneImage<Findings>) -> Result<ExitCode, Failure> {
-    let all = ImagePolicy {
-        fixable: Severity::Critical,
-        oldest_advisories: Duration::MAX,
-        ..ImagePolicy::default()
-    };
-    let (verdict, _) = judged(asked, &all, false).await?;
-    show(asked, &verdict)?;
-    for old in verdict.refusals.iter().filter(|it| matches!(it, Refusal::OldAdvisories { .. })) {
-        eprintln!("{old}");
-    }
-    if verdict.refusals.iter().any(Refusal::is_about_advisories) {
-        eprintln!("{UPDATE}");
-    }
+    let all = ImagePolicy { fixable: Severity::Critical, ..ImagePolicy::default() };
+    let folder = advisories(asked.output.advisories.folder.as_deref())?;
+    let (mut verdict, _) = judged(asked, &folder, &all, false).await?;
+    let mut lines = warnings(&verdict, &folder);
+    let needs_update = verdict.refusals.iter().any(Refusal::is_about_advisories);
+    let hint = update_hint(&verdict, &folder).filter(|_| needs_update);
+    // Without a policy, old advisories cause only a warning.
+    let old = verdict.refusals.extract_if(.., |it| matches!(it, Refusal::OldAdvisories { .. }));
+    lines.extend(old.map(|it| format!("warning: {it}")).chain(hint));
+    show(asked, &verdict, &lines)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -52,20 +49,21 @@ pub(super) async fn check(
     let file = named_or_default(file);
     let document = file.map(|path| document::from_file(&path, meant)).transpose()?;
     let policy = document.and_then(|document| document.cluster.images.policy).unwrap_or_default();
-    let (verdict, fixed) = judged(asked, &policy, true).await?;
-    show(asked, &verdict)?;
-    allowed(&verdict, &asked.image.to_string(), fixed, None)?;
+    let folder = advisories(asked.output.advisories.folder.as_deref())?;
+    let (verdict, fixed) = judged(asked, &folder, &policy, true).await?;
+    show(asked, &verdict, &warnings(&verdict, &folder))?;
+    allowed(&verdict, &asked.image.to_string(), &folder, fixed, None)?;
     Ok(ExitCode::SUCCESS)
 }
 
 async fn judged(
     asked: &OneImage<Findings>,
+    folder: &Path,
     policy: &ImagePolicy,
     wants_fix: bool,
 ) -> Result<(Verdict, Option<Fixed>), Failure> {
-    let folder = advisories(asked.output.advisories.folder.as_deref())?;
     let progress = output::progress(false);
-    let gate = Gate::open(policy, &folder, SystemClock.now(), &progress)?;
+    let gate = Gate::open(policy, folder, SystemClock.now(), &progress)?;
     let (image, examined) = read(asked).await?;
     unread(&examined.inventory);
     let digest = image.resolve().await.map_err(failed)?.0.digest;
@@ -79,7 +77,11 @@ async fn judged(
     Ok((verdict, fixed))
 }
 
-fn show(asked: &OneImage<Findings>, verdict: &Verdict) -> Result<(), Failure> {
+fn show(asked: &OneImage<Findings>, verdict: &Verdict, warnings: &[String]) -> Result<(), Failure> {
+    let warn = || {
+        warnings.iter().for_each(|line| eprintln!("{line}"));
+        verdict.scan_warnings().for_each(|note| eprintln!("{note}"));
+    };
     let report = Report::from(verdict);
     let format = match asked.output.output {
         FindingsFormat::Table => Format::Table,
@@ -88,20 +90,22 @@ fn show(asked: &OneImage<Findings>, verdict: &Verdict) -> Result<(), Failure> {
         FindingsFormat::Sarif => {
             let version = env!("CARGO_PKG_VERSION");
             let text = sarif::write(&report, &asked.image.to_string(), version);
-            verdict.scan_warnings().for_each(|note| eprintln!("{note}"));
+            warn();
             return output::data(text.map_err(failed)?);
         }
     };
-    let not_looked_up = verdict.notes.iter().filter(|it| matches!(it, Note::NotLookedUp { .. }));
-    let not_looked_up: Vec<_> = not_looked_up.chain(verdict.scan_warnings()).collect();
+    let is_partial = verdict
+        .notes
+        .iter()
+        .any(|it| matches!(it, Note::NotLookedUp { .. } | Note::ScanIncomplete { .. }));
     let is_unscanned =
         verdict.refusals.iter().any(|it| matches!(it, Refusal::ScanIncomplete { .. }));
     output::print(format, &report, |_| match verdict.rows() {
         rows if !rows.is_empty() => table(&rows),
-        _ if not_looked_up.is_empty() && !is_unscanned => "no known vulnerabilities".to_owned(),
+        _ if !is_partial && !is_unscanned => "no known vulnerabilities".to_owned(),
         _ => "no known vulnerabilities in the packages that were checked".to_owned(),
     })?;
-    not_looked_up.iter().for_each(|note| eprintln!("{note}"));
+    warn();
     Ok(())
 }
 

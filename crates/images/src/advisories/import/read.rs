@@ -9,7 +9,7 @@ use zip::ZipArchive;
 
 use super::ImportError;
 use super::expansion::{self, Expansion};
-use crate::advisories::build::Build;
+use crate::advisories::build::{Build, is_utf16, without_bom};
 use crate::advisories::exploits;
 use crate::advisories::source::Source;
 use crate::advisories::table::Contents;
@@ -111,11 +111,11 @@ impl Reading<'_> {
         let mut head = Vec::new();
         let mut file = file;
         (&mut file).take(512).read_to_end(&mut head)?;
-        let whole = io::Cursor::new(&head).chain(file);
+        let whole = io::Cursor::new(without_bom(&head)).chain(file);
         if head.get(TAR) == Some(b"ustar") {
             return self.tar(whole);
         }
-        if head.trim_ascii_start().first() != Some(&b'{') {
+        if without_bom(&head).trim_ascii_start().first() != Some(&b'{') && !is_utf16(&head) {
             let scores = exploits::scores(whole, self.brought)?;
             return Ok(scores.map_or(ImportContent::Advisories, ImportContent::Exploits));
         }

@@ -28,7 +28,7 @@ fn a_damaged_file_is_refused_with_a_remedy() {
     let whole = fs::read(&path).unwrap();
     let refused = |bytes: &[u8]| {
         fs::write(&path, bytes).unwrap();
-        let error = database.findings(&crypto(), None, now()).unwrap_err().to_string();
+        let error = database.findings(&crypto(), None, &[], now()).unwrap_err().to_string();
         assert!(error.contains("update the advisories, or import them again"), "{error}");
     };
     refused(&whole[..whole.len() / 2]);
@@ -173,7 +173,7 @@ proptest! {
             events.into_iter().map(|(kind, it)| json!({ kinds[kind]: it.to_string() })).collect();
         let range = json!([{ "type": "SEMVER", "events": events }]);
         let range: Vec<osv::Range> = serde_json::from_value(range).unwrap();
-        let written = range::write(&range, Ecosystem::Go).unwrap();
+        let written = range::write(&range, Ecosystem::Go).text;
         let version = version.to_string();
         if let Some(fixed) = range::fixed(&written, Ecosystem::Go, &version) {
             prop_assert!(Ecosystem::Go.order(fixed, &version).is_gt());

@@ -69,12 +69,29 @@ async fn an_update_fetches_changes_and_an_interrupted_one_changes_nothing() {
     assert_eq!(left, ["Go.advisories", "lock"]);
 }
 
+#[tokio::test]
+async fn a_source_that_failed_is_part_of_the_next_update() {
+    let advisory = ranged("GO-1", "Go", "a/b", "i0").to_string();
+    let whole = answer("200 OK", &input::zipped(&[("GO-1.json", advisory.as_bytes())]));
+    let (address, answering) = server(vec![whole, answer("503 Unavailable", b"")]);
+    let folder = TempDir::new().unwrap();
+    let database = Database::at(folder.path());
+    assert_eq!(database.sources_to_update(), Source::DEFAULT);
+    let feeds = [Source::Go, Source::RedHat].map(|it| it.feed_below(&address));
+    update(folder.path(), &feeds, now()).await.unwrap();
+    answering.join().unwrap();
+    // A damaged file does not hide its source, or the others.
+    fs::write(folder.path().join("Go.advisories"), "damaged").unwrap();
+    assert_eq!(database.sources_to_update(), [Source::Go, Source::RedHat, Source::Exploited]);
+}
+
 #[test]
 fn each_source_has_an_address() {
     let address = "https://osv-vulnerabilities.storage.googleapis.com/Red%20Hat/all.zip";
     assert_eq!(Source::RedHat.feed().address, address);
     for source in Source::ALL {
         assert!(source.feed().address.starts_with("https://"));
+        assert!(source.feed_below("http://mirror/").address.starts_with("http://mirror/"));
         assert_eq!(source.as_str().parse(), Ok(source));
     }
 }

@@ -5,8 +5,9 @@ use std::path::Path;
 use vaultyard_images::gate::{Note, Refusal, Verdict, fix};
 use vaultyard_model::port::reconciler::Waiting;
 use vaultyard_model::{Software, Version};
+use vaultyard_target_local::binaries::known;
 
-use crate::shell::quoted;
+use crate::images::remedies::{status_suffix, update_command};
 
 /// Returns this machine's architecture as Go names it.
 pub(super) fn architecture() -> &'static str {
@@ -33,7 +34,7 @@ pub(super) fn no_folder() -> Waiting {
 pub(super) fn status_message(
     software: Software,
     verdicts: &[(Version, Verdict)],
-    folder: Option<&Path>,
+    folder: &Path,
 ) -> Result<String, Waiting> {
     let refused = verdicts.iter().filter(|(_, verdict)| !verdict.is_allowed());
     // A known vulnerability matters more than missing advisories.
@@ -44,15 +45,22 @@ pub(super) fn status_message(
         let ending = verdicts.iter().flat_map(|(_, verdict)| &verdict.notes);
         let ending = ending.filter(|note| matches!(note, Note::AllowanceEnds(_)));
         let ending: String = ending.map(|note| format!("; {note}")).collect();
-        return Ok(format!("the policy allows {software} {}{ending}", versions.join(" and ")));
+        let warnings = status_suffix(verdicts.iter().map(|(_, verdict)| verdict));
+        return Ok(format!(
+            "the policy allows {software} {}{ending}{warnings}",
+            versions.join(" and ")
+        ));
     };
     let fixed = fix::server_fix(verdict);
-    let first = fixed.map(|(refusal, _)| refusal).or(verdict.refusals.first());
+    let first = fixed.as_ref().map(|fix| fix.refusal).or(verdict.refusals.first());
     let Some(first) = first else { return Ok(String::new()) };
     let command = match (first, fixed) {
-        (_, Some((_, fixed))) => {
-            format!("run `vaultyard upgrade --to {fixed}` to fix it")
-        }
+        (_, Some(_)) => match &verdict.upgrade {
+            Some(upgrade) => upgrade_command(software, upgrade),
+            None => {
+                format!("this version of Vaultyard knows no upgrade from {version} that fixes it")
+            }
+        },
         (Refusal::Vulnerable { finding, .. }, None) => match &finding.fixed {
             Some(fixed) => {
                 let name = &finding.package.name;
@@ -63,11 +71,11 @@ pub(super) fn status_message(
             }
             None => "no fixed version is known".to_owned(),
         },
-        _ => {
-            let folder = folder.map(Path::to_string_lossy).unwrap_or_default();
-            let folder = quoted(&folder);
-            format!("run `vaultyard images advisories update --advisories {folder}` to fetch them")
-        }
+        // The operator's shell may have another default directory than this process.
+        _ => match update_command(verdict, folder, false) {
+            Some(command) => format!("run `{command}` to fetch them"),
+            None => "no advisories can be fetched".to_owned(),
+        },
     };
     let others = match verdict.refusals.len() - 1 {
         0 => String::new(),
@@ -78,10 +86,20 @@ pub(super) fn status_message(
     Err(Waiting { reason, stuck: first.is_vulnerability() })
 }
 
+/// Returns the instructions for an upgrade, which is refused if the binary is neither installed nor downloadable.
+fn upgrade_command(software: Software, to: &Version) -> String {
+    let command = format!("run `vaultyard upgrade --to {to}` to fix it");
+    match known::package(software, to, std::env::consts::ARCH) {
+        Some(_) => command,
+        None => format!("install {software} {to} on the PATH, then {command}"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use vaultyard_images::advisories::Source;
     use vaultyard_images::gate::Excess;
-    use vaultyard_images::inventory::Ecosystem;
+    use vaultyard_images::inventory::{Ecosystem, Origin};
     use vaultyard_images::{Finding, Package};
     use vaultyard_model::cluster::Severity;
 
@@ -95,6 +113,7 @@ mod tests {
             source: None,
             path: "bao".to_owned(),
             functions: None,
+            origin: Origin::Release,
         };
         let finding = Finding {
             id: id.to_owned(),
@@ -117,9 +136,10 @@ mod tests {
     #[track_caller]
     fn check(refusals: Vec<Refusal>, expected: Result<&str, (&str, bool)>) {
         let (passed, notes) = (Vec::new(), Vec::new());
-        let verdict = Verdict { image: None, refusals, passed, notes, again: None };
+        let verdict = Verdict { image: None, refusals, passed, notes, again: None, upgrade: None };
+        let verdict = crate::images::version_table::with_upgrade(verdict);
         let verdicts = [(Version::new("2.7.2").unwrap(), verdict)];
-        let message = status_message(Software::OpenBao, &verdicts, Some(Path::new("/a b")));
+        let message = status_message(Software::OpenBao, &verdicts, Path::new("/a b"));
         let message = message.map_err(|waiting| (waiting.reason, waiting.stuck));
         let message = message.as_deref().map_err(|(reason, stuck)| (reason.as_str(), *stuck));
         assert_eq!(message, expected);
@@ -136,10 +156,35 @@ mod tests {
             ],
             Err((
                 "openbao 2.7.2: CVE-2 (high) in github.com/openbao/openbao/v2 v2.7.2 is fixable and worse than medium; \
-                 run `vaultyard upgrade --to 2.7.10` to fix it; there are 3 more reasons",
+                 install openbao 2.7.10 on the PATH, then run `vaultyard upgrade --to 2.7.10` to fix it; there are 3 more reasons",
                 true,
             )),
         );
+    }
+
+    #[test]
+    fn only_a_supported_release_is_named_as_the_upgrade() {
+        let run =
+            "install openbao 2.7.3 on the PATH, then run `vaultyard upgrade --to 2.7.3` to fix it";
+        let none = "this version of Vaultyard knows no upgrade from 2.7.2 that fixes it";
+        for (fixed, remedy) in [
+            ("2.0.0-20261101000000-0123456789ab", run),
+            ("2.7.3-0.20261101000000-0123456789ab", run),
+            ("2.99.1", none),
+        ] {
+            let refusal = vulnerable("CVE-1", "github.com/openbao/openbao/v2", Some(fixed));
+            let expected = format!("openbao 2.7.2: {refusal}; {remedy}");
+            check(vec![refusal], Err((&expected, true)));
+        }
+    }
+
+    #[test]
+    fn a_source_that_is_not_fetched_by_default_is_named() {
+        let refusal =
+            Refusal::NoAdvisories { ecosystem: Ecosystem::Rpm, source: Some(Source::RedHat) };
+        let command = "vaultyard images advisories update 'Red Hat' --advisories '/a b'";
+        let expected = format!("openbao 2.7.2: {refusal}; run `{command}` to fetch them");
+        check(vec![refusal], Err((&expected, false)));
     }
 
     #[test]
@@ -157,7 +202,7 @@ mod tests {
     #[test]
     fn missing_advisories_are_not_a_vulnerability() {
         check(
-            vec![Refusal::NoAdvisories { ecosystem: Ecosystem::Go }],
+            vec![Refusal::NoAdvisories { ecosystem: Ecosystem::Go, source: Some(Source::Go) }],
             Err((
                 "openbao 2.7.2: there are no advisories for its Go packages; run `vaultyard images advisories update \
                  --advisories '/a b'` to fetch them",
