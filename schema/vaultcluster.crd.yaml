@@ -1748,7 +1748,7 @@ spec:
                               pattern: ^[a-z0-9.\[\]:-]+$
                           keyFile:
                             description: |-
-                              A file with the TSIG key that signs updates, in the format of `tsig-keygen` and `nsupdate -k`.
+                              A file with the TSIG key that signs updates, in any format of `nsupdate` or Knot.
 
                               Default: updates are not signed.
                             type: string

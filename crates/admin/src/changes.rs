@@ -3,6 +3,7 @@
 use std::fmt;
 
 use vaultyard_api::{Phase, Role, Server, Status};
+use vaultyard_plan::reconcilers::{NAMES, PUBLIC_CERTIFICATE};
 
 /// A difference from the previous status.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -237,7 +238,12 @@ fn news<'a, T: PartialEq>(before: Option<&T>, after: Option<&'a T>) -> Option<&'
 fn controller_changes(before: &Status, after: &Status) -> Vec<Change> {
     let changed = after.controllers.iter().filter(|controller| {
         let was = before.controllers.iter().find(|was| was.name == controller.name);
-        was.is_some_and(|was| was.ready != controller.ready)
+        // These two fail while the cluster is ready, so no other change would show their errors.
+        let is_public =
+            [&NAMES, &PUBLIC_CERTIFICATE].iter().any(|it| it.reported_as == controller.name);
+        was.is_some_and(|was| {
+            was.ready != controller.ready || is_public && was.last_error != controller.last_error
+        })
     });
     changed
         .map(|controller| {

@@ -7,4 +7,5 @@ pub mod key_file;
 pub mod name_servers;
 pub mod powerdns;
 pub mod rfc2136;
+pub mod tsig;
 pub(crate) mod wire;

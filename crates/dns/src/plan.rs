@@ -40,11 +40,20 @@ pub struct Wanted {
 
 impl Wanted {
     /// Returns why the record cannot be published, or `None` if it can.
-    fn unusable(&self) -> Option<String> {
+    fn unusable(&self, zone: Option<&RecordName>) -> Option<String> {
         if !KINDS.contains(&self.kind) {
             return Some(format!("records of type {} are not supported", self.kind));
         }
         let Self { name, kind, values, .. } = self;
+        if let Some(zone) = zone.filter(|zone| !name.is_in(zone)) {
+            return Some(format!("it is outside the zone {zone}"));
+        }
+        if *kind == RecordKind::Cname && zone == Some(name) {
+            return Some(
+                "the apex of a zone cannot be a CNAME; use an IP address or another name"
+                    .to_owned(),
+            );
+        }
         if values.is_empty() {
             return Some("its source has no address yet".to_owned());
         }
@@ -196,7 +205,7 @@ pub fn plan(records: &[RecordSet], wanted: &[Wanted], rules: &Rules<'_>) -> Plan
     let mut plan = Plan::default();
     let mut names: BTreeMap<&RecordName, Vec<&Wanted>> = BTreeMap::new();
     for one in wanted {
-        match one.unusable() {
+        match one.unusable(rules.naming.zone()) {
             None => names.entry(&one.name).or_default().push(one),
             Some(why) => {
                 // An invalid desired record is not a request to delete the existing one.

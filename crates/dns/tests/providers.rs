@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,10 +12,12 @@ use vaultyard_dns::client::key_file;
 use vaultyard_dns::client::name_servers::NameServers;
 use vaultyard_dns::client::powerdns::PowerDns;
 use vaultyard_dns::client::rfc2136::Rfc2136;
+use vaultyard_dns::client::tsig::Signer;
 use vaultyard_emulators::bind::Bind;
+use vaultyard_emulators::port::reserve;
 use vaultyard_emulators::power_dns::{KEY, PowerDns as PowerDnsServer};
 use vaultyard_model::cluster::Web;
-use vaultyard_model::port::challenge::{Challenges, Proof};
+use vaultyard_model::port::challenge::{ChallengeError, Challenges, Proof};
 use vaultyard_model::port::zone::{
     DnsZone, RecordKind, RecordName, RecordSet, ZoneChange, ZoneError,
 };
@@ -41,15 +43,54 @@ fn key_of(bind: &Bind) -> key_file::Key {
     key_file::parse(&std::fs::read_to_string(bind.key_file()).unwrap()).unwrap()
 }
 
+fn power_dns(server: &PowerDnsServer) -> PowerDns {
+    let (address, key) = (Web::new(&server.api).unwrap(), Secret::new(KEY.into()));
+    PowerDns::new(address, key, DnsName::new(ZONE).unwrap()).unwrap()
+}
+
 fn servers(zone: &Arc<Rfc2136>, listed: &[&Bind]) -> NameServers {
     let listed: Vec<Address> = listed.iter().map(|bind| bind.address.into()).collect();
     let (zone, first) = (zone.clone(), listed.first().cloned());
-    NameServers { zone, first, listed, below: DnsName::new(ZONE).unwrap() }
+    NameServers { zone, first, listed, signer: None }
+}
+
+fn proof(host: &str, digest: &str) -> Proof {
+    let (host, digest) = (DnsName::new(host).unwrap(), digest.to_owned());
+    Proof { host, token: String::new(), authorization: String::new(), digest }
+}
+
+fn solver(zone: Arc<dyn DnsZone>, server: SocketAddr, key: Option<key_file::Key>) -> DnsChallenges {
+    let signer = key.map(|key| Signer { key, clock: clock() });
+    let servers =
+        NameServers { zone: zone.clone(), first: None, listed: vec![server.into()], signer };
+    DnsChallenges { zone, servers }
+}
+
+/// Asserts that the host's challenge response is added at `record`, and that its removal restores the zone.
+async fn assert_solved_at(solver: &DnsChallenges, host: &str, record: &str) {
+    let (proofs, record) = ([proof(host, "digest")], RecordName::new(record).unwrap());
+    let zone = solver.zone.containing(&record);
+    let before = zone.records().await.unwrap();
+    assert_eq!(solver.present(&proofs).await, Ok(()), "{host}");
+    let during = zone.records().await.unwrap();
+    let added: Vec<_> = during.iter().filter(|set| !before.contains(set)).collect();
+    let values = BTreeSet::from(["digest".to_owned()]);
+    assert_eq!(added, [&RecordSet { name: record, kind: RecordKind::Txt, ttl: 60, values }]);
+    assert_eq!(solver.withdraw(&proofs).await, Ok(()), "{host}");
+    assert_eq!(zone.records().await.unwrap(), before, "{host}");
+}
+
+async fn assert_refused(solver: &DnsChallenges, host: &str, says: &str) {
+    let refused = solver.present(&[proof(host, "digest")]).await;
+    assert!(
+        matches!(&refused, Err(ChallengeError::Fatal(why)) if why.contains(says)),
+        "{refused:?}"
+    );
 }
 
 #[tokio::test]
 async fn an_in_memory_zone_satisfies_the_contract() {
-    contract::dns_zone(&FakeZone::default(), ZONE).await;
+    contract::dns_zone(&FakeZone::default(), "example.com").await;
 }
 
 #[tokio::test]
@@ -89,8 +130,7 @@ async fn a_disabled_powerdns_record_is_not_overwritten() {
         "records": [{"content": "192.0.2.7", "disabled": true}]}]}"#;
     curl(&["-X", "PATCH", "-d", disabled]);
 
-    let (address, key) = (Web::new(&server.api).unwrap(), Secret::new(KEY.into()));
-    let zone = PowerDns::new(address, key, DnsName::new(ZONE).unwrap()).unwrap();
+    let zone = power_dns(&server);
     let (name, values) =
         (RecordName::new("vault.example.test").unwrap(), ["192.0.2.8".to_owned()].into());
     let add = vec![RecordSet { name, kind: RecordKind::A, ttl: 60, values }];
@@ -102,11 +142,20 @@ async fn a_disabled_powerdns_record_is_not_overwritten() {
 #[tokio::test]
 async fn a_server_that_refuses_is_reported_with_the_permission_to_grant() {
     let (bind, other) = (Bind::start(HERE, ZONE).await, Bind::start(HERE, ZONE).await);
-    for (key, says) in [(None, "allow AXFR"), (Some(key_of(&other)), "refused to transfer")] {
+    for (key, says) in [
+        (None, "allow AXFR"),
+        (Some(key_of(&other)), "has another secret"),
+        (key_file::parse("other:c2VjcmV0").ok(), "no TSIG key other (hmac-sha256)"),
+    ] {
         let refused = zone_of(&bind, key).records().await;
         let Err(ZoneError::Fatal(why)) = refused else { panic!("{refused:?}") };
         assert!(why.contains(says), "{why}");
     }
+    let late = Arc::new(FixedClock::new(jiff::Timestamp::now() - Duration::from_secs(3_600)));
+    let zone =
+        Rfc2136::new(bind.address.into(), Some(key_of(&bind)), DnsName::new(ZONE).unwrap(), late);
+    let skewed = zone.records().await.unwrap_err().to_string();
+    assert!(skewed.contains("synchronise both clocks"), "{skewed}");
     let elsewhere = DnsName::new("vault.example.org").unwrap();
     let zone = Rfc2136::new(bind.address.into(), None, elsewhere, clock());
     let unknown = zone.records().await.unwrap_err().to_string();
@@ -118,13 +167,8 @@ async fn challenges_for_a_wildcard_and_its_domain_coexist_and_are_removed_separa
     let bind = Bind::start(HERE, ZONE).await;
     let zone = Arc::new(zone_of(&bind, Some(key_of(&bind))));
     let challenges = DnsChallenges { zone: zone.clone(), servers: servers(&zone, &[&bind]) };
-    let proof = |digest: &str| Proof {
-        host: DnsName::new("vault.example.test").unwrap(),
-        token: String::new(),
-        authorization: String::new(),
-        digest: digest.to_owned(),
-    };
-    let [others, own, wildcard] = ["others", "own", "wildcard"].map(proof);
+    let [others, own, wildcard] =
+        ["others", "own", "wildcard"].map(|it| proof("vault.example.test", it));
     challenges.present(std::slice::from_ref(&others)).await.unwrap();
     challenges.present(&[own.clone(), wildcard.clone()]).await.unwrap();
     let name = RecordName::new("_acme-challenge.vault.example.test").unwrap();
@@ -159,7 +203,72 @@ async fn a_server_that_lags_is_waited_for_and_named() {
     let lacking =
         servers.agree(&set.name, set.kind, time_limit, |values| *values == set.values).await;
     assert_eq!(lacking.unwrap_err().server, lagging.address.into());
-    let silent = Address::from(std::net::SocketAddr::new(HERE, 9));
-    let answers = NameServers { listed: vec![silent], ..servers }.ask(&name, RecordKind::A).await;
+    let silent = Address::from(SocketAddr::new(HERE, 9));
+    let answers =
+        NameServers { listed: vec![silent], ..servers }.ask(&name, RecordKind::A, |_| true).await;
     assert!(answers[0].values.as_ref().unwrap_err().contains("no response from"), "{answers:?}");
+}
+
+/// A wildcard matches only names that do not exist (RFC 4592, section 2.2), and the CA follows CNAME and NS records. As
+/// in cert-manager's `FindZoneByFqdn`, an SOA record behind a CNAME does not mark a zone.
+#[tokio::test]
+async fn a_challenge_is_written_where_the_ca_looks_for_it() {
+    let records = "* CNAME example.test.\n*.text TXT \"v=spf1\"\n*.out CNAME lb.hoster.test.\n\
+        _acme-challenge.alias CNAME link\nlink CNAME alias.proofs.test.\n\
+        _acme-challenge.child NS ns\n_acme-challenge.away NS ns.hoster.test.\n\
+        _acme-challenge.foreign CNAME x.hoster.test.\n_acme-challenge.loop CNAME _acme-challenge.loop";
+    let child = "_acme-challenge.child.example.test";
+    let zones = [(ZONE, records), ("proofs.test", "* TXT other"), (child, "")];
+    let bind = Bind::start_with(reserve(HERE), "hmac-sha256", &zones, "{zones}").await;
+    let solver = solver(Arc::new(zone_of(&bind, Some(key_of(&bind)))), bind.address, None);
+    for host in [
+        ZONE,
+        "vault.example.test",
+        "a.text.example.test",
+        "a.out.example.test",
+        "child.example.test",
+        "b.proofs.test",
+    ] {
+        assert_solved_at(&solver, host, &format!("_acme-challenge.{host}")).await;
+    }
+    assert_solved_at(&solver, "alias.example.test", "alias.proofs.test").await;
+    assert_refused(&solver, "away.example.test", "delegated to the name server ns.hoster.test")
+        .await;
+    assert_refused(&solver, "foreign.example.test", "not authoritative for x.hoster.test").await;
+    assert_refused(&solver, "loop.example.test", "loops").await;
+}
+
+#[tokio::test]
+async fn a_challenge_is_delegated_between_powerdns_zones() {
+    let server = PowerDnsServer::start(HERE, ZONE).await;
+    let child = "_acme-challenge.child.example.test";
+    server.edit(&["create-zone", child, "ns.example.test"]);
+    server.edit(&["add-record", ZONE, "_acme-challenge.alias", "CNAME", &format!("x.{child}")]);
+    server.edit(&["add-record", ZONE, "_acme-challenge.away", "NS", "ns.hoster.test"]);
+    let solver = solver(Arc::new(power_dns(&server)), server.address, None);
+    assert_solved_at(&solver, "child.example.test", child).await;
+    assert_solved_at(&solver, "alias.example.test", &format!("x.{child}")).await;
+    assert_refused(&solver, "away.example.test", "delegated to the name server ns.hoster.test")
+        .await;
+}
+
+#[tokio::test]
+async fn a_powerdns_edit_that_leaves_the_serial_number_is_noticed() {
+    let server = PowerDnsServer::start(HERE, ZONE).await;
+    let zone = power_dns(&server);
+    assert_eq!(zone.records().await.unwrap().len(), 0);
+    server.edit(&["add-record", ZONE, "vault", "A", "192.0.2.7"]);
+    assert_eq!(zone.records().await.unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn the_view_that_the_key_selects_is_read_and_checked_with_every_algorithm() {
+    let views = "view keyed { match-clients { key vaultyard; }; {zones} }; view other { };";
+    for hash in ["md5", "sha1", "sha224", "sha256", "sha384", "sha512"] {
+        let bind =
+            Bind::start_with(reserve(HERE), &format!("hmac-{hash}"), &[(ZONE, "")], views).await;
+        let key = Some(key_of(&bind));
+        let solver = solver(Arc::new(zone_of(&bind, key.clone())), bind.address, key);
+        assert_solved_at(&solver, ZONE, "_acme-challenge.example.test").await;
+    }
 }

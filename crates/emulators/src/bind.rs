@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use crate::port::reserve;
 use crate::process::Process;
 
-/// An authoritative server for one zone. It stops when dropped.
+/// An authoritative server. It stops when dropped.
 #[derive(Debug)]
 pub struct Bind {
     /// The listening address.
@@ -32,26 +32,40 @@ impl Bind {
     /// # Panics
     /// If BIND is missing or does not respond.
     pub async fn start_at(address: SocketAddr, zone: &str) -> Self {
+        Self::start_with(address, "hmac-sha256", &[(zone, "")], "{zones}").await
+    }
+
+    /// Starts the primary server of several zones, each given as its name and its further records. The key has this
+    /// `algorithm`. In `configuration`, `{zones}` stands for the zones' statements.
+    ///
+    /// # Panics
+    /// If BIND is missing or does not respond.
+    pub async fn start_with(
+        address: SocketAddr,
+        algorithm: &str,
+        zones: &[(&str, &str)],
+        configuration: &str,
+    ) -> Self {
         let ip = address.ip();
         let folder = tempfile::Builder::new().prefix("vaultyard-bind-").tempdir().unwrap();
-        let key = Command::new("tsig-keygen").args(["-a", "hmac-sha256", "vaultyard"]).output();
+        let key = Command::new("tsig-keygen").args(["-a", algorithm, "vaultyard"]).output();
         let key = key.expect("bind9 is missing: run `cargo xtask parts`").stdout;
         let write =
             |name: &str, text: &[u8]| std::fs::write(folder.path().join(name), text).unwrap();
         write("update.key", &key);
-        write(
-            "zone",
-            format!(
+        let mut declared = String::new();
+        for (zone, records) in zones {
+            let text = format!(
                 "$TTL 60\n@ IN SOA ns.{zone}. hostmaster.{zone}. 1 60 60 3600 1\n@ IN NS ns.{zone}.\n\
-                 ns IN A {ip}\n"
-            )
-            .as_bytes(),
-        );
-        let declared = format!(
-            "zone \"{zone}\" {{ type primary; file \"zone\"; notify no;\n\
-             update-policy {{ grant vaultyard zonesub ANY; }}; }};"
-        );
-        Self::run(address, folder, &declared).await
+                 ns IN A {ip}\n{records}\n"
+            );
+            write(zone, text.as_bytes());
+            declared += &format!(
+                "zone \"{zone}\" {{ type primary; file \"{zone}\"; notify no; check-names ignore;\n\
+                 update-policy {{ grant vaultyard zonesub ANY; }}; }};\n"
+            );
+        }
+        Self::run(address, folder, &configuration.replace("{zones}", &declared)).await
     }
 
     async fn run(address: SocketAddr, folder: TempDir, zones: &str) -> Self {

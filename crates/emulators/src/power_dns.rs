@@ -47,19 +47,20 @@ impl PowerDns {
         std::fs::write(&key, KEY).unwrap();
         std::fs::set_permissions(&key, Permissions::from_mode(0o600)).unwrap();
         let settings = format!("--config-dir={place}");
-        for words in [
-            ["create-zone", zone, &format!("ns.{zone}"), ""],
-            ["set-meta", zone, "SOA-EDIT-API", "DEFAULT"],
-        ] {
-            let words = words.into_iter().filter(|word| !word.is_empty());
-            let done = Command::new("pdnsutil").arg(&settings).args(words).output();
-            let done = done.expect("pdns-server is missing: run `cargo xtask parts`");
-            assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
-        }
+        pdnsutil(&folder, &["create-zone", zone, &format!("ns.{zone}")]);
+        pdnsutil(&folder, &["set-meta", zone, "SOA-EDIT-API", "DEFAULT"]);
         let mut command = Command::new("pdns_server");
         command.arg(settings);
         let process = Process::start(command, api).await;
         Self { address, api: format!("http://{api}"), folder, _process: process }
+    }
+
+    /// Runs `pdnsutil`, which edits records without changing the serial number.
+    ///
+    /// # Panics
+    /// If the command fails.
+    pub fn edit(&self, words: &[&str]) {
+        pdnsutil(&self.folder, words);
     }
 
     /// Returns the path of the API key file.
@@ -76,4 +77,11 @@ impl PowerDns {
             self.address
         )
     }
+}
+
+fn pdnsutil(folder: &TempDir, words: &[&str]) {
+    let settings = format!("--config-dir={}", folder.path().display());
+    let done = Command::new("pdnsutil").arg(settings).args(words).output();
+    let done = done.expect("pdns-server is missing: run `cargo xtask parts`");
+    assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
 }

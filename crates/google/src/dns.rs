@@ -41,8 +41,10 @@ pub struct ZoneChoice {
 
 /// A client for one Cloud DNS zone.
 pub struct GoogleDns {
-    service: Service,
-    choice: ZoneChoice,
+    service: Arc<Service>,
+    choice: Arc<ZoneChoice>,
+    /// A name that the zone must contain instead of that of `choice`.
+    other: Option<RecordName>,
     zone: Mutex<Option<zones::Zone>>,
     /// The cached records, with the ID of the last change that they include.
     known: Mutex<Option<(String, Arc<[RecordSet]>)>>,
@@ -94,8 +96,9 @@ impl GoogleDns {
         endpoint: Option<&Web>,
         choice: ZoneChoice,
     ) -> Result<Self, NoClient> {
-        let service = Service::new(NAME, ADDRESS, endpoint, account)?;
-        Ok(Self { service, choice, zone: Mutex::default(), known: Mutex::default() })
+        let service = Arc::new(Service::new(NAME, ADDRESS, endpoint, account)?);
+        let (zone, known) = Default::default();
+        Ok(Self { service, choice: Arc::new(choice), other: None, zone, known })
     }
 
     async fn get<T: DeserializeOwned>(&self, act: &str, path: &str) -> Result<T, ZoneError> {
@@ -171,6 +174,16 @@ fn written(set: &RecordSet) -> Set {
 
 #[async_trait]
 impl DnsZone for GoogleDns {
+    async fn origin(&self) -> Result<RecordName, ZoneError> {
+        Ok(self.zone().await?.origin)
+    }
+
+    fn containing(&self, name: &RecordName) -> Arc<dyn DnsZone> {
+        let (service, choice) = (self.service.clone(), self.choice.clone());
+        let (zone, known) = Default::default();
+        Arc::new(Self { service, choice, other: Some(name.clone()), zone, known })
+    }
+
     async fn name_servers(&self) -> Result<Option<Vec<Address>>, ZoneError> {
         Ok(Some(self.zone().await?.name_servers))
     }

@@ -56,7 +56,7 @@ async fn main() -> Result<(), Failure> {
         let zone = Rfc2136::new(server.into(), Some(key), name.clone(), Arc::new(SystemClock));
         let zone = Arc::new(zone);
         let listed = vec![server.into()];
-        let servers = NameServers { zone: zone.clone(), first: None, listed, below: name.clone() };
+        let servers = NameServers { zone: zone.clone(), first: None, listed, signer: None };
         let client = Client {
             email: None,
             profile: None,

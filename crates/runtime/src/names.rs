@@ -10,16 +10,19 @@ use vaultyard_dns::client::key_file;
 use vaultyard_dns::client::name_servers::NameServers;
 use vaultyard_dns::client::powerdns::PowerDns;
 use vaultyard_dns::client::rfc2136::Rfc2136;
+use vaultyard_dns::client::tsig::Signer;
 use vaultyard_dns::plan::{Instance, Rules, plan};
 use vaultyard_dns::registry::{Naming, TextKey};
 use vaultyard_google::{GoogleDns, ZoneChoice};
 use vaultyard_keys::encryption::read_private;
+use vaultyard_manifest::Encoding;
 use vaultyard_model::cluster::{
     Dns, DnsPolicy, DnsProvider, GoogleCloudDns, NameServer, Ownership,
 };
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::zone::{DnsZone, RecordKind, RecordName, RecordSet};
 use vaultyard_model::{Address, DnsName, Secret};
+use zeroize::Zeroizing;
 
 use crate::error::RuntimeError;
 use crate::failure::{Failure, bad_input, failed};
@@ -42,10 +45,12 @@ impl Provider {
     /// Opens the document's provider. Returns `None` for the embedded DNS server.
     pub fn from_spec(dns: &Dns, clock: Arc<dyn Clock>) -> Result<Option<Self>, Failure> {
         let host = dns.host.clone();
+        let mut signer = None;
         let (zone, first): (Arc<dyn DnsZone>, _) = match &dns.provider {
             DnsProvider::Embedded => return Ok(None),
             DnsProvider::Rfc2136(rfc2136) => {
                 let key = rfc2136.key_file.as_deref().map(key).transpose()?;
+                signer = key.clone().map(|key| Signer { key, clock: clock.clone() });
                 let server = rfc2136.server.address().clone();
                 let zone = Rfc2136::new(server.clone(), key, host.clone(), clock);
                 (Arc::new(zone), Some(server))
@@ -54,8 +59,7 @@ impl Provider {
                 (Arc::new(google_provider(google, &host)?), None)
             }
             DnsProvider::PowerDns(power_dns) => {
-                let key = read_private(&power_dns.key_file).map_err(bad_input)?;
-                let key = Secret::new(key.trim_ascii().to_vec());
+                let key = Secret::new(private_text(&power_dns.key_file)?.trim().into());
                 let zone = PowerDns::new(power_dns.address.clone(), key, host.clone());
                 let zone = zone.map_err(failed)?;
                 let server = Address { port: 53, ..power_dns.address.address().clone() };
@@ -67,8 +71,7 @@ impl Provider {
             None => zone,
         };
         let listed = dns.provider.name_servers().iter().map(NameServer::address).cloned();
-        let servers =
-            NameServers { zone: zone.clone(), first, listed: listed.collect(), below: host };
+        let servers = NameServers { zone: zone.clone(), first, listed: listed.collect(), signer };
         Ok(Some(Self { zone, servers }))
     }
 
@@ -113,7 +116,8 @@ pub async fn withdraw(
         |set: &RecordSet| address.is_some_and(|it| set.values.contains(&it.to_string()));
     let trusts_owner_id = dns.ownership.id_is_explicit || at_host.clone().any(leads_here);
     let instance = Instance { id: instance_id, trusts_owner_id, leaving: true };
-    let (owner, naming) = (&dns.ownership.id, &naming(&dns.ownership)?);
+    let origin = zone.origin().await.map_err(failed)?;
+    let (owner, naming) = (&dns.ownership.id, &naming(&dns.ownership)?.in_zone(Some(origin)));
     let rules =
         Rules { owner, instance: Some(&instance), policy: dns.policy, naming, approved: None };
     let steps = plan(&records, &[], &rules).steps;
@@ -128,9 +132,23 @@ pub async fn withdraw(
 }
 
 fn key(path: &Path) -> Result<key_file::Key, Failure> {
-    let bytes = read_private(path).map_err(bad_input)?;
-    let text = std::str::from_utf8(&bytes).unwrap_or_default();
-    key_file::parse(text).map_err(|what| odd(path, what))
+    let file_name = path.file_name().unwrap_or_default().to_string_lossy();
+    key_file::parse_file(&private_text(path)?, &file_name).map_err(|what| odd(path, what))
+}
+
+fn private_text(path: &Path) -> Result<Zeroizing<String>, Failure> {
+    Ok(Zeroizing::new(decode(&read_private(path).map_err(bad_input)?)))
+}
+
+/// Decodes a file in UTF-8 or UTF-16, without its byte order mark. DNS data is ASCII, so a comment in any other encoding
+/// does no harm.
+pub fn decode(bytes: &[u8]) -> String {
+    let text = Encoding::detect(bytes).decode(bytes);
+    let mut text = text.unwrap_or_else(|| String::from_utf8_lossy(bytes).into_owned());
+    if text.starts_with('\u{feff}') {
+        text.remove(0);
+    }
+    text
 }
 
 fn odd(path: &Path, what: &'static str) -> Failure {

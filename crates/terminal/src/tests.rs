@@ -309,6 +309,17 @@ fn conditions_are_reported_when_they_appear_change_and_disappear() {
 }
 
 #[test]
+fn a_new_error_in_publishing_the_name_is_reported() {
+    let failing = |error: Option<&str>| {
+        let (name, last_error) = ("names".to_owned(), error.map(str::to_owned));
+        let names = Controller { name, ready: false, last_success: None, last_error };
+        Status { controllers: vec![names], ..ready(3, 3) }
+    };
+    let changes = between(&failing(None), &failing(Some("a wrong key")));
+    assert_eq!(changes.iter().map(Change::to_string).collect::<Vec<_>>(), ["names: a wrong key"]);
+}
+
+#[test]
 fn the_absence_and_return_of_up_are_each_reported_once() {
     let silent = || Err("connection refused".to_owned());
     let seen = seen(vec![Ok(ready(3, 3)), silent(), silent(), Ok(ready(3, 3)), silent()]);

@@ -201,6 +201,10 @@ pub async fn dns_zone(zone: &dyn DnsZone, below: &str) {
     let wildcard = set("*.contract", RecordKind::Cname, &[&format!("contract.{below}")]);
     let rest = ZoneChange { remove: vec![two, text], add: vec![wildcard.clone()] };
     assert_eq!(zone.change(&rest).await, Ok(()));
+    let matched = set("_acme-challenge.contract", RecordKind::Txt, &[]).name;
+    assert_eq!(zone.named(&matched).await, Ok(Vec::new()), "a wildcard's records are its own");
+    let origin = zone.containing(&matched).origin().await;
+    assert_eq!(origin.as_ref().map(RecordName::as_str), Ok(below));
     let last = ZoneChange { remove: vec![wildcard], add: Vec::new() };
     assert_eq!(zone.change(&last).await, Ok(()));
     assert_eq!(zone.records().await, Ok(before), "nothing is left");

@@ -8,12 +8,20 @@ use vaultyard_model::port::zone::{DnsZone, RecordName, RecordSet, ZoneChange, Zo
 
 use crate::lock::lock;
 
-/// A zone that is always available.
-#[derive(Debug, Default)]
-pub struct FakeZone(Mutex<BTreeSet<RecordSet>>);
+/// The zone `example.com`, which is always available.
+#[derive(Debug, Clone, Default)]
+pub struct FakeZone(Arc<Mutex<BTreeSet<RecordSet>>>);
 
 #[async_trait]
 impl DnsZone for FakeZone {
+    async fn origin(&self) -> Result<RecordName, ZoneError> {
+        RecordName::new("example.com").map_err(|error| ZoneError::Fatal(error.to_string()))
+    }
+
+    fn containing(&self, _: &RecordName) -> Arc<dyn DnsZone> {
+        Arc::new(self.clone())
+    }
+
     async fn records(&self) -> Result<Arc<[RecordSet]>, ZoneError> {
         Ok(lock(&self.0).iter().cloned().collect())
     }

@@ -34,7 +34,7 @@ with another owner are never changed. Ownership records are compatible with exte
 previews a migration from external-dns.
 
 Example:
-  dig @ns1.example.com example.com axfr > zone
+  dig -k update.key @ns1.example.com example.com axfr > zone
   vaultyard dns plan --zone-file zone --desired desired.json --owner prod --policy upsert-only")]
     Plan(DnsPlan),
     /// Generate the TXT ownership record for a DNS record, without querying DNS
@@ -85,6 +85,9 @@ pub(crate) struct DnsOwnership {
     /// The record type: A, AAAA, CNAME or TXT
     #[arg(long = "type", value_name = "TYPE")]
     pub(crate) kind: String,
+    /// The name of the zone, if the record is at its apex
+    #[arg(long, value_name = "NAME")]
+    pub(crate) origin: Option<String>,
     /// The owner ID to write into the ownership record (external-dns: --txt-owner-id)
     #[arg(long, value_name = "ID", default_value = "default")]
     pub(crate) owner: String,

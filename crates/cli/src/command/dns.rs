@@ -16,6 +16,8 @@ use crate::output;
 
 /// The length of the hash that identifies a set of deletions.
 const HASH: usize = 12;
+/// The status of a record that the embedded DNS server serves, but the provider does not.
+const EMBEDDED: &str = "not published (embedded server only)";
 
 pub(super) async fn run(common: &Common, arguments: &Output) -> Result<ExitCode, Failure> {
     let records =
@@ -64,17 +66,14 @@ fn show(records: &[Record], arguments: &Output) -> Result<ExitCode, Failure> {
         let mut headings = vec!["NAME", "TTL", "TYPE", "VALUE"];
         let at_a_provider = records.iter().any(|record| record.published.is_some());
         if at_a_provider {
-            headings.extend(["OWNER", "ANSWERED BY", "ERROR"]);
+            headings.extend(["STATUS", "OWNER", "ANSWERED BY", "ERROR"]);
         }
         let row = |record: &Record| {
             let Record { name, ttl, kind, value, published } = record;
             let mut row = vec![name.clone(), ttl.to_string(), kind.clone(), value.clone()];
             if at_a_provider {
-                row.extend(
-                    published
-                        .as_ref()
-                        .map_or_else(|| ["-"; 3].map(str::to_owned), published_columns),
-                );
+                let columns = published.as_ref().map(|it| published_columns(value, it));
+                row.extend(columns.unwrap_or_else(|| [EMBEDDED, "-", "-", "-"].map(str::to_owned)));
             }
             row
         };
@@ -83,14 +82,42 @@ fn show(records: &[Record], arguments: &Output) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns a record's owner, the number of name servers that serve it, and its error.
-fn published_columns(Published { owner, servers, error }: &Published) -> [String; 3] {
-    let all = servers.len();
-    let right = servers.iter().filter(|server| !server.values.is_empty()).count();
+/// Returns a record's status, its owner, the number of name servers that return `value`, and its error.
+fn published_columns(value: &str, Published { owner, servers, error }: &Published) -> [String; 4] {
+    let status = match error {
+        None => "published",
+        // A record that is not desired has no value.
+        Some(_) if value.is_empty() => "unwanted",
+        Some(_) => "not published",
+    };
+    let right = servers.iter().filter(|server| server.values.join(" ") == value).count();
     let none = || "-".to_owned();
     [
+        status.to_owned(),
         owner.clone().unwrap_or_else(none),
-        format!("{right} of {all}"),
+        if servers.is_empty() { none() } else { format!("{right} of {}", servers.len()) },
         error.clone().unwrap_or_else(none),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use vaultyard_api::Answered;
+
+    use super::*;
+
+    #[test]
+    fn a_record_that_a_server_answers_differently_is_not_published() {
+        let answered = |value: &str| Answered {
+            server: "ns".to_owned(),
+            values: vec![value.to_owned()],
+            error: None,
+        };
+        let servers = vec![answered("10.0.0.1"), answered("10.0.0.2")];
+        let published = Published { owner: None, servers, error: Some("why".to_owned()) };
+        assert_eq!(
+            published_columns("10.0.0.1", &published),
+            ["not published", "-", "1 of 2", "why"]
+        );
+    }
 }

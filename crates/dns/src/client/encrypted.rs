@@ -35,6 +35,19 @@ impl Encrypted {
 
 #[async_trait]
 impl DnsZone for Encrypted {
+    async fn origin(&self) -> Result<RecordName, ZoneError> {
+        self.zone.origin().await
+    }
+
+    fn containing(&self, name: &RecordName) -> Arc<dyn DnsZone> {
+        let (key, random) = (self.key.clone(), self.random.clone());
+        Arc::new(Self { zone: self.zone.containing(name), key, random })
+    }
+
+    fn invalidate(&self) {
+        self.zone.invalidate();
+    }
+
     async fn name_servers(&self) -> Result<Option<Vec<Address>>, ZoneError> {
         self.zone.name_servers().await
     }

@@ -5,14 +5,14 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use hickory_proto::ProtoError;
-use hickory_proto::op::{Message, MessageType};
-use hickory_proto::rr::rdata::TSIG;
-use hickory_proto::rr::{RData, Record, RecordType, TSigVerifier, TSigner};
-use jiff::Timestamp;
+use hickory_proto::op::{Edns, Message, MessageType, Query, ResponseCode};
+use hickory_proto::rr::{DNSClass, Name, RecordType};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::timeout;
 use vaultyard_model::Address;
+
+use super::tsig::{Signer, Verifier};
 
 /// The timeout before a UDP query is resent.
 const DATAGRAM: Duration = Duration::from_secs(1);
@@ -20,6 +20,8 @@ const DATAGRAM: Duration = Duration::from_secs(1);
 const DATAGRAMS: u32 = 3;
 /// The timeout for each TCP operation. A zone that needs longer is too large to work with.
 const CONNECTION: Duration = Duration::from_secs(30);
+/// The advertised UDP payload size. It avoids fragmentation on common networks.
+const MAX_PAYLOAD: u16 = 1_232;
 /// The maximum UDP response size, in bytes.
 const LARGEST_DATAGRAM: usize = 4_096;
 /// The maximum number of messages in a zone transfer, each of up to 64 KiB.
@@ -44,26 +46,56 @@ pub enum ExchangeError {
         /// The protocol error.
         source: ProtoError,
     },
+    /// The server does not accept the request's signature.
+    #[error("{server} rejected the request: {why}")]
+    Rejected {
+        /// The server's address.
+        server: Address,
+        /// The cause and the remedy.
+        why: String,
+    },
+}
+
+/// Builds a non-recursive query.
+pub(super) fn question(name: &Name, kind: RecordType) -> Message {
+    let mut query = Query::new();
+    query.set_name(name.clone()).set_query_type(kind).set_query_class(DNSClass::IN);
+    let mut message = Message::query();
+    message.metadata.recursion_desired = false;
+    message.add_query(query);
+    let mut edns = Edns::new();
+    edns.set_max_payload(MAX_PAYLOAD);
+    message.edns = Some(edns);
+    message
 }
 
 /// A server and its TSIG key.
-#[derive(Clone)]
+#[derive(Clone, Copy)]
 pub(super) struct Peer<'a> {
     pub(super) server: &'a Address,
-    pub(super) key: Option<&'a TSigner>,
+    pub(super) signer: Option<&'a Signer>,
 }
 
 impl Peer<'_> {
-    /// Queries over UDP, and retries over TCP if the response is truncated.
+    /// Sends a query. It is signed only so that a server with views answers from the key's view, so the response is not
+    /// verified. Knot rejects the key for a zone that has no ACL for it; the answer to an unsigned query then counts.
     pub(super) async fn ask(&self, question: &Message) -> Result<Message, ExchangeError> {
+        let answer = self.query(self.signed(question.clone())?.0).await?;
+        let Err(rejected) = self.accepted(&answer) else { return Ok(answer) };
+        let answer = self.query(question.clone()).await?;
+        if answer.metadata.authoritative { Ok(answer) } else { Err(rejected) }
+    }
+
+    /// Queries over UDP, and retries over TCP if the response is truncated.
+    async fn query(&self, question: Message) -> Result<Message, ExchangeError> {
         let silent = |source| self.silent(source);
         let bytes = question.to_vec().map_err(|source| self.unusable(source))?;
         let mut why = io::Error::from(io::ErrorKind::TimedOut);
         for address in self.addresses().await.map_err(silent)? {
             for _ in 0..DATAGRAMS {
-                match timeout(DATAGRAM, datagram(address, &bytes, question)).await {
+                match timeout(DATAGRAM, datagram(address, &bytes, &question)).await {
                     Ok(Ok(answer)) if answer.metadata.truncation => {
-                        return self.transact(question.clone(), Timestamp::UNIX_EPOCH).await;
+                        return self.connect((question, None)).await?.next(self).await;
                     }
                     Ok(Ok(answer)) => return Ok(answer),
                     Ok(Err(error)) => {
@@ -78,48 +110,49 @@ impl Peer<'_> {
     }
 
     /// Sends a message over TCP, signed if there is a key, and reads the response.
-    pub(super) async fn transact(
-        &self,
-        message: Message,
-        now: Timestamp,
-    ) -> Result<Message, ExchangeError> {
-        let mut connection = self.connect(message, now).await?;
-        connection.next(self).await
+    pub(super) async fn transact(&self, message: Message) -> Result<Message, ExchangeError> {
+        self.connect(self.signed(message)?).await?.next(self).await
     }
 
     /// Reads a whole zone (RFC 5936): its records, the SOA first and last.
-    pub(super) async fn transfer(
-        &self,
-        question: Message,
-        now: Timestamp,
-    ) -> Result<Vec<Message>, ExchangeError> {
-        let mut connection = self.connect(question, now).await?;
+    pub(super) async fn transfer(&self, question: Message) -> Result<Vec<Message>, ExchangeError> {
+        let mut connection = self.connect(self.signed(question)?).await?;
         let (mut messages, mut starts) = (Vec::new(), 0);
         while starts < 2 {
             let message = connection.next(self).await?;
             if message.answers.is_empty() || messages.len() == MOST_MESSAGES {
                 // A refusal or an endless transfer. The caller rejects an incomplete zone.
                 messages.push(message);
-                return Ok(messages);
+                break;
             }
             let soas = message.answers.iter().filter(|it| it.record_type() == RecordType::SOA);
             starts += soas.count();
             messages.push(message);
         }
+        if let Some(verifier) = &connection.verifier {
+            verifier.finish().map_err(|source| self.unusable(source))?;
+        }
         Ok(messages)
+    }
+
+    fn signed(&self, mut message: Message) -> Result<(Message, Option<Verifier>), ExchangeError> {
+        let verifier = self.signer.map(|signer| signer.sign(&mut message)).transpose();
+        Ok((message, verifier.map_err(|source| self.unusable(source))?))
+    }
+
+    /// Fails if the response rejects the request's signature.
+    fn accepted(&self, response: &Message) -> Result<(), ExchangeError> {
+        match self.signer.and_then(|signer| signer.rejection(response)) {
+            Some(why) => Err(ExchangeError::Rejected { server: self.server.clone(), why }),
+            None => Ok(()),
+        }
     }
 
     async fn connect(
         &self,
-        mut message: Message,
-        now: Timestamp,
+        (message, verifier): (Message, Option<Verifier>),
     ) -> Result<Connection, ExchangeError> {
         let id = message.metadata.id;
-        let mut verifier = None;
-        if let Some(key) = self.key {
-            let now = u64::try_from(now.as_second()).unwrap_or_default();
-            verifier = message.finalize(key, now).map_err(|source| self.unusable(source))?;
-        }
         let bytes = message.to_vec().map_err(|source| self.unusable(source))?;
         let sent = async {
             let mut why = io::Error::from(io::ErrorKind::NotFound);
@@ -162,7 +195,7 @@ impl Peer<'_> {
 struct Connection {
     stream: TcpStream,
     id: u16,
-    verifier: Option<TSigVerifier>,
+    verifier: Option<Verifier>,
 }
 
 impl Connection {
@@ -180,17 +213,12 @@ impl Connection {
         {
             return Err(peer.unusable(ProtoError::from("it does not match the request")));
         }
-        let is_signed = |tsig: &Record<TSIG>| !tsig.data.mac.is_empty();
-        let signed = message.signature.as_deref().is_some_and(is_signed);
-        // A server that does not have the key returns an unsigned error without records.
-        match self.verifier.as_mut() {
-            Some(verifier) if signed => {
-                verifier.verify(&bytes).map_err(|source| peer.unusable(source))?;
-            }
-            Some(_) if !message.answers.is_empty() => {
-                return Err(peer.unusable(ProtoError::from("it is not signed")));
-            }
-            _ => {}
+        peer.accepted(&message)?;
+        // Servers do not sign every refusal.
+        let is_refusal = message.metadata.response_code != ResponseCode::NoError
+            && message.signature().is_none();
+        if let Some(verifier) = self.verifier.as_mut().filter(|_| !is_refusal) {
+            verifier.verify(&message, &bytes).map_err(|source| peer.unusable(source))?;
         }
         Ok(message)
     }
@@ -220,12 +248,4 @@ async fn datagram(server: SocketAddr, bytes: &[u8], question: &Message) -> io::R
             return Ok(answer);
         }
     }
-}
-
-/// Returns the zone's serial number, if the response has its SOA.
-pub(super) fn serial(answer: &Message) -> Option<u32> {
-    answer.answers.iter().find_map(|record| match &record.data {
-        RData::SOA(soa) => Some(soa.serial),
-        _ => None,
-    })
 }

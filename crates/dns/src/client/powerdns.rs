@@ -32,13 +32,11 @@ pub struct NoClient(String);
 /// The PowerDNS zone that contains a given name.
 pub struct PowerDns {
     address: Web,
-    key: Secret,
-    below: DnsName,
+    key: Arc<Secret>,
+    below: RecordName,
     http: reqwest::Client,
-    /// The zone's id in the API.
-    id: Mutex<Option<String>>,
-    /// The cached zone and its serial number.
-    known: Mutex<Option<(u64, Arc<[RecordSet]>)>>,
+    /// The zone's name and its path in the API, once they are known.
+    location: Mutex<Option<(RecordName, String)>>,
     /// The record sets that have a disabled record. The API returns these only when the whole zone is read.
     disabled: Mutex<Option<BTreeSet<(RecordName, RecordKind)>>>,
 }
@@ -50,10 +48,6 @@ struct Listed {
 
 #[derive(Deserialize)]
 struct Zone {
-    serial: u64,
-    /// How API changes update the serial number. If empty or `OFF`, they do not.
-    #[serde(default)]
-    soa_edit_api: String,
     #[serde(default)]
     rrsets: Vec<Set>,
 }
@@ -86,8 +80,9 @@ impl PowerDns {
             .timeout(DEADLINE)
             .build()
             .map_err(|error| NoClient(chain(&error)))?;
-        let (id, known, disabled) = Default::default();
-        Ok(Self { address, key, below, http, id, known, disabled })
+        let (key, below) = (Arc::new(key), RecordName::from_host(&below));
+        let (location, disabled) = Default::default();
+        Ok(Self { address, key, below, http, location, disabled })
     }
 
     async fn ask(
@@ -143,26 +138,20 @@ impl PowerDns {
         serde_json::from_slice(bytes).map_err(odd)
     }
 
-    /// Returns the API path of the closest enclosing zone.
-    async fn path(&self) -> Result<String, ZoneError> {
-        let known = self.id.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some(id) = known {
-            return Ok(id);
+    /// Returns the name and the API path of the closest enclosing zone.
+    async fn location(&self) -> Result<(RecordName, String), ZoneError> {
+        let known = || self.location.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(location) = known().clone() {
+            return Ok(location);
         }
-        let mut rest = self.below.as_str();
-        loop {
-            let found = self.ask(Method::GET, &format!("?zone={rest}."), None).await?;
+        for origin in self.below.ancestors() {
+            let found = self.ask(Method::GET, &format!("?zone={origin}."), None).await?;
             if let Some(Listed { id }) = self.read::<Vec<Listed>>(&found)?.pop() {
                 // Zone ids are URL-safe.
-                let path = format!("/{id}");
-                *self.id.lock().unwrap_or_else(PoisonError::into_inner) = Some(path.clone());
-                return Ok(path);
+                return Ok(known().insert((origin, format!("/{id}"))).clone());
             }
-            rest = rest
-                .split_once('.')
-                .map(|(_, rest)| rest)
-                .ok_or_else(|| self.refused(&format!("no zone contains {}", self.below)))?;
         }
+        Err(self.refused(&format!("no zone contains {}", self.below)))
     }
 
     /// Fails if a change affects a set with a disabled record, because the API replaces and deletes whole sets.
@@ -185,7 +174,7 @@ impl PowerDns {
     }
 
     async fn zone(&self, question: &str) -> Result<Zone, ZoneError> {
-        let path = format!("{}{question}", self.path().await?);
+        let path = format!("{}{question}", self.location().await?.1);
         self.read(&self.ask(Method::GET, &path, None).await?)
     }
 }
@@ -224,23 +213,25 @@ fn patch(change: &ZoneChange) -> Value {
 
 #[async_trait]
 impl DnsZone for PowerDns {
+    async fn origin(&self) -> Result<RecordName, ZoneError> {
+        Ok(self.location().await?.0)
+    }
+
+    fn containing(&self, name: &RecordName) -> Arc<dyn DnsZone> {
+        let (address, key, http) = (self.address.clone(), self.key.clone(), self.http.clone());
+        let (location, disabled) = Default::default();
+        Arc::new(Self { address, key, below: name.clone(), http, location, disabled })
+    }
+
     async fn records(&self) -> Result<Arc<[RecordSet]>, ZoneError> {
-        let now = self.zone("?rrsets=false").await?;
-        let counts = !matches!(now.soa_edit_api.as_str(), "" | "OFF");
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some((_, records)) = known.filter(|(at, _)| counts && *at == now.serial) {
-            return Ok(records);
-        }
+        // The zone is not cached, because `pdnsutil` and SQL change records without changing the serial number.
         let zone = self.zone("").await?;
         let disabled = zone.rrsets.iter().filter(|set| set.records.iter().any(|it| it.disabled));
         let key =
             |set: &Set| Some((RecordName::new(&set.name).ok()?, RecordKind::named(&set.kind)?));
         let disabled = disabled.filter_map(key).collect();
         *self.disabled.lock().unwrap_or_else(PoisonError::into_inner) = Some(disabled);
-        let records: Arc<[RecordSet]> = sets(zone).into();
-        let known = Some((now.serial, records.clone()));
-        *self.known.lock().unwrap_or_else(PoisonError::into_inner) = known;
-        Ok(records)
+        Ok(sets(zone).into())
     }
 
     async fn named(&self, name: &RecordName) -> Result<Vec<RecordSet>, ZoneError> {
@@ -266,7 +257,7 @@ impl DnsZone for PowerDns {
                 return Err(moved(set, "already exists"));
             }
         }
-        self.ask(Method::PATCH, &self.path().await?, Some(&patch(change))).await.map(drop)
+        self.ask(Method::PATCH, &self.location().await?.1, Some(&patch(change))).await.map(drop)
     }
 }
 

@@ -2,90 +2,129 @@
 //!
 //! A change is one atomic message with prerequisites, so concurrent writers cannot interleave.
 
+mod update;
+
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use async_trait::async_trait;
-use hickory_proto::op::{Edns, Message, OpCode, Query, ResponseCode};
-use hickory_proto::rr::{DNSClass, Name, Record, RecordType, TSigner};
+use hickory_proto::op::{Message, ResponseCode};
+use hickory_proto::rr::{Name, RData, RecordType};
+use tokio::time::Instant;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::zone::{
     DnsZone, RecordKind, RecordName, RecordSet, ZoneChange, ZoneError,
 };
 use vaultyard_model::{Address, DnsName, chain};
 
-use super::exchange::{ExchangeError, Peer, serial};
+use super::exchange::{ExchangeError, Peer, question};
+use super::tsig::{Key, Signer};
 use super::wire;
 
-/// The advertised UDP payload size. It avoids fragmentation on common networks.
-const MAX_DATAGRAM: u16 = 1_232;
+/// How long a transfer is reused while the serial number is unchanged. PowerDNS can be edited without changing it.
+const MAX_AGE: Duration = Duration::from_secs(600);
 
 /// The zone that contains a given name, on a server with dynamic updates.
 pub struct Rfc2136 {
     server: Address,
-    key: Option<TSigner>,
-    below: DnsName,
-    clock: Arc<dyn Clock>,
-    /// The cached zone and its serial number.
-    known: Mutex<Option<(u32, Arc<[RecordSet]>)>>,
+    signer: Option<Signer>,
+    below: RecordName,
+    cached: Mutex<Option<CachedZone>>,
+}
+
+struct CachedZone {
+    soa: Soa,
+    at: Instant,
+    records: Arc<[RecordSet]>,
+}
+
+/// The name and serial number of a zone.
+#[derive(PartialEq, Eq)]
+struct Soa {
+    origin: RecordName,
+    serial: u32,
 }
 
 impl Rfc2136 {
     /// Creates a client for the zone that contains `below`. Requests are signed with `key`.
-    pub fn new(
-        server: Address,
-        key: Option<TSigner>,
-        below: DnsName,
-        clock: Arc<dyn Clock>,
-    ) -> Self {
-        Self { server, key, below, clock, known: Mutex::default() }
+    pub fn new(server: Address, key: Option<Key>, below: DnsName, clock: Arc<dyn Clock>) -> Self {
+        let signer = key.map(|key| Signer { key, clock });
+        Self { server, signer, below: RecordName::from_host(&below), cached: Mutex::default() }
     }
 
-    /// Returns the zone's name and serial number.
-    ///
-    /// # Errors
-    /// Returns [`ZoneError`], which is `Fatal` if the server is not authoritative for the name.
-    pub async fn origin(&self) -> Result<(Name, u32), ZoneError> {
-        let mut name = Name::from_ascii(format!("{}.", self.below))
-            .map_err(|error| ZoneError::Fatal(error.to_string()))?;
-        loop {
-            let answer = self.peer().ask(&question(&name, RecordType::SOA)).await.map_err(lost)?;
-            if let Some(serial) = serial(&answer).filter(|_| answer.metadata.authoritative) {
-                return Ok((name, serial));
+    /// Finds the closest zone that contains the name, by querying the name and each of its ancestors.
+    async fn soa(&self) -> Result<Soa, ZoneError> {
+        let (server, mut referral) = (&self.server, None);
+        for origin in self.below.ancestors() {
+            let answer = self.ask(&origin, RecordType::SOA).await?;
+            // The answer for an alias, such as a wildcard CNAME, may end in the SOA of another name.
+            let mut own = answer.answers.iter().filter(|it| wire::is_at(it, &origin));
+            let serial = own.find_map(|record| match &record.data {
+                RData::SOA(soa) if answer.metadata.authoritative => Some(soa.serial),
+                _ => None,
+            });
+            if let Some(serial) = serial {
+                return match referral.and_then(|it| wire::delegation(&it, &origin)) {
+                    None => Ok(Soa { origin, serial }),
+                    Some(delegation) => Err(ZoneError::Fatal(format!(
+                        "{delegation}, and {server} does not host that zone"
+                    ))),
+                };
             }
-            let code = answer.metadata.response_code;
-            let goes_on = matches!(
-                code,
-                ResponseCode::NoError | ResponseCode::NXDomain | ResponseCode::Refused
-            );
-            if !goes_on || name.num_labels() < 2 {
-                let what =
-                    format!("{} is not authoritative for {} ({code})", self.server, self.below);
-                return Err(if code == ResponseCode::ServFail {
-                    ZoneError::Retryable(what)
-                } else {
-                    ZoneError::Fatal(what)
-                });
+            if !answer.metadata.authoritative {
+                // A loop of aliases fails too, but not for a query that does not follow them.
+                if answer.metadata.response_code == ResponseCode::ServFail
+                    && !self.ask(&origin, RecordType::CNAME).await?.metadata.authoritative
+                {
+                    return Err(ZoneError::Retryable(format!(
+                        "{server} cannot answer for {origin} (SERVFAIL); check that it has loaded the zone"
+                    )));
+                }
+                referral = referral.or(Some(answer));
             }
-            name = name.base_name();
         }
+        Err(ZoneError::Fatal(format!("{server} is not authoritative for {}", self.below)))
     }
 
     fn peer(&self) -> Peer<'_> {
-        Peer { server: &self.server, key: self.key.as_ref() }
+        Peer { server: &self.server, signer: self.signer.as_ref() }
     }
 
-    async fn transfer(&self, origin: &Name) -> Result<Arc<[RecordSet]>, ZoneError> {
-        let mut question = question(origin, RecordType::AXFR);
+    fn cached(&self) -> MutexGuard<'_, Option<CachedZone>> {
+        self.cached.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn ask(&self, name: &RecordName, kind: RecordType) -> Result<Message, ZoneError> {
+        Ok(self.peer().ask(&question(&wire_name(name)?, kind)).await?)
+    }
+
+    /// Returns the advice for a refused request.
+    fn allow(&self, action: &str) -> String {
+        match &self.signer {
+            Some(Signer { key, .. }) => format!("allow {action} for the key {key}"),
+            None => format!(
+                "set spec.dns.provider.rfc2136.keyFile, or allow {action} for this machine's address"
+            ),
+        }
+    }
+
+    async fn transfer(&self, origin: &RecordName) -> Result<Arc<[RecordSet]>, ZoneError> {
+        let mut question = question(&wire_name(origin)?, RecordType::AXFR);
         question.edns = None;
-        let messages = self.peer().transfer(question, self.clock.now()).await.map_err(lost)?;
-        let refused = messages.iter().map(|it| it.metadata.response_code);
-        if let Some(code) = refused.into_iter().find(|code| *code != ResponseCode::NoError) {
-            let zone = wire::plain(origin);
-            return Err(ZoneError::Fatal(format!(
-                "{} refused to transfer the zone {zone} ({code}); allow AXFR for this key or address",
-                self.server
-            )));
+        let (server, messages) = (&self.server, self.peer().transfer(question).await?);
+        let mut codes = messages.iter().map(|it| it.metadata.response_code);
+        if let Some(code) = codes.find(|code| *code != ResponseCode::NoError) {
+            return Err(if code == ResponseCode::ServFail {
+                ZoneError::Retryable(format!(
+                    "the transfer of {origin} failed on {server} ({code})"
+                ))
+            } else {
+                let allow = self.allow("AXFR");
+                ZoneError::Fatal(format!(
+                    "{server} refused to transfer the zone {origin} ({code}); {allow}"
+                ))
+            });
         }
         let records: Vec<_> = messages.iter().flat_map(|it| &it.answers).collect();
         let whole = records.len() > 1
@@ -93,61 +132,86 @@ impl Rfc2136 {
                 .iter()
                 .all(|it| it.is_some_and(|it| it.record_type() == RecordType::SOA));
         if !whole {
-            return Err(ZoneError::Retryable(format!("{} sent an incomplete zone", self.server)));
+            return Err(ZoneError::Retryable(format!("{server} sent an incomplete zone")));
         }
         Ok(wire::sets(records).into())
     }
+
+    /// Returns whether the answers for a name come from a wildcard. A query cannot show that, but the prerequisite of an
+    /// update ignores wildcards (section 1.1.3). In a zone that the key cannot update, the difference has no effect.
+    async fn is_wildcard_match(&self, name: &RecordName) -> Result<bool, ZoneError> {
+        let probe = update::name_is_in_use(&wire_name(&self.origin().await?)?, wire_name(name)?);
+        match self.peer().transact(probe).await {
+            Ok(answer) => Ok(answer.metadata.response_code == ResponseCode::NXDomain),
+            Err(ExchangeError::Rejected { .. }) => Ok(false),
+            Err(error) => Err(error.into()),
+        }
+    }
 }
 
-/// Builds a non-recursive query.
-pub(super) fn question(name: &Name, kind: RecordType) -> Message {
-    let mut query = Query::new();
-    query.set_name(name.clone()).set_query_type(kind).set_query_class(DNSClass::IN);
-    let mut message = Message::query();
-    message.metadata.recursion_desired = false;
-    message.add_query(query);
-    let mut edns = Edns::new();
-    edns.set_max_payload(MAX_DATAGRAM);
-    message.edns = Some(edns);
-    message
+fn wire_name(name: &RecordName) -> Result<Name, ZoneError> {
+    wire::name(name).map_err(ZoneError::Fatal)
 }
 
-fn lost(error: ExchangeError) -> ZoneError {
-    ZoneError::Retryable(chain(&error))
+impl From<ExchangeError> for ZoneError {
+    fn from(error: ExchangeError) -> Self {
+        match error {
+            ExchangeError::Rejected { .. } => Self::Fatal(error.to_string()),
+            _ => Self::Retryable(chain(&error)),
+        }
+    }
 }
 
 #[async_trait]
 impl DnsZone for Rfc2136 {
+    async fn origin(&self) -> Result<RecordName, ZoneError> {
+        Ok(self.soa().await?.origin)
+    }
+
+    fn containing(&self, name: &RecordName) -> Arc<dyn DnsZone> {
+        let (server, signer) = (self.server.clone(), self.signer.clone());
+        Arc::new(Self { server, signer, below: name.clone(), cached: Mutex::default() })
+    }
+
+    fn invalidate(&self) {
+        *self.cached() = None;
+    }
+
     async fn records(&self) -> Result<Arc<[RecordSet]>, ZoneError> {
-        let (origin, serial) = self.origin().await?;
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some((_, records)) = known.filter(|(at, _)| *at == serial) {
-            return Ok(records);
+        let soa = self.soa().await?;
+        let is_current = |it: &&CachedZone| it.soa == soa && it.at.elapsed() < MAX_AGE;
+        if let Some(cached) = self.cached().as_ref().filter(is_current) {
+            return Ok(cached.records.clone());
         }
-        let records = self.transfer(&origin).await?;
-        // The transfer may be newer than `serial`. That only causes one extra transfer.
-        let known = Some((serial, records.clone()));
-        *self.known.lock().unwrap_or_else(PoisonError::into_inner) = known;
+        let records = self.transfer(&soa.origin).await?;
+        // The transfer may be newer than the serial number. That only causes one extra transfer.
+        *self.cached() = Some(CachedZone { soa, at: Instant::now(), records: records.clone() });
         Ok(records)
     }
 
     async fn named(&self, name: &RecordName) -> Result<Vec<RecordSet>, ZoneError> {
-        let owner = wire::name(name).map_err(ZoneError::Fatal)?;
         let mut sets = Vec::new();
-        for kind in RecordKind::ALL {
-            let question = question(&owner, wire::kind(kind));
-            let answer = self.peer().ask(&question).await.map_err(lost)?;
+        // A CNAME excludes other records, and the server would follow it for any other type.
+        for kind in [RecordKind::Cname, RecordKind::A, RecordKind::Aaaa, RecordKind::Txt] {
+            let answer = self.ask(name, wire::kind(kind)).await?;
+            let found = wire::sets(&answer.answers).into_iter();
+            sets.extend(found.filter(|set| set.name == *name && set.kind == kind));
             match answer.metadata.response_code {
+                // A DNAME hides the names below it, so its CNAME applies whatever is stored there.
+                _ if answer.answers.iter().any(|it| it.record_type() == RecordType::DNAME) => {
+                    return Ok(sets);
+                }
+                ResponseCode::NoError if kind == RecordKind::Cname && !sets.is_empty() => break,
                 ResponseCode::NoError => {}
-                ResponseCode::NXDomain => return Ok(Vec::new()),
+                ResponseCode::NXDomain => break,
                 code => {
                     let what = format!("cannot look up {name} on {} ({code})", self.server);
                     return Err(ZoneError::Retryable(what));
                 }
             }
-            // A CNAME is returned for every query type, and its target's records have another name.
-            let found = wire::sets(&answer.answers).into_iter();
-            sets.extend(found.filter(|set| set.name == *name && set.kind == kind));
+        }
+        if !sets.is_empty() && self.is_wildcard_match(name).await? {
+            sets.clear();
         }
         Ok(sets)
     }
@@ -156,70 +220,32 @@ impl DnsZone for Rfc2136 {
         if change.is_empty() {
             return Ok(());
         }
-        let (origin, _) = self.origin().await?;
-        let message = update(&origin, change).map_err(ZoneError::Fatal)?;
-        let answer = self.peer().transact(message, self.clock.now()).await.map_err(lost)?;
-        let code = answer.metadata.response_code;
-        let server = &self.server;
+        let (server, origin) = (&self.server, self.origin().await?);
+        let message = update::change(&wire_name(&origin)?, change).map_err(ZoneError::Fatal)?;
+        let code = self.peer().transact(message).await?.metadata.response_code;
+        let refused =
+            |why: &str| format!("{server} refused to update the zone {origin} ({code}); {why}");
         Err(match code {
             ResponseCode::NoError => return Ok(()),
             ResponseCode::YXDomain
             | ResponseCode::YXRRSet
             | ResponseCode::NXRRSet
-            | ResponseCode::NXDomain => ZoneError::Moved(format!(
-                "{server} rejected the update ({code}): another client changed the records"
+            | ResponseCode::NXDomain => ZoneError::Moved(refused(
+                "the records changed after they were read, or one of another type is in the way",
             )),
-            ResponseCode::ServFail => {
-                ZoneError::Retryable(format!("the update failed on {server} ({code})"))
+            ResponseCode::ServFail => ZoneError::Retryable(format!(
+                "the update of {origin} failed on {server} ({code}); see that server's log"
+            )),
+            ResponseCode::NotZone => ZoneError::Fatal(refused("a name is outside the zone")),
+            _ => {
+                let sets = change.add.iter().chain(&change.remove);
+                let sets: BTreeSet<_> = sets.map(|it| format!("{} {}", it.name, it.kind)).collect();
+                let updates = format!("updates of {}", Vec::from_iter(sets).join(" and "));
+                let allow = self.allow(&updates);
+                ZoneError::Fatal(refused(&format!(
+                    "{allow}, and check that it is the primary server"
+                )))
             }
-            _ => ZoneError::Fatal(format!(
-                "{server} refused the update ({code}); allow updates for this key, and check both clocks"
-            )),
         })
     }
-}
-
-/// Builds the UPDATE message for a change.
-fn update(origin: &Name, change: &ZoneChange) -> Result<Message, String> {
-    let mut message = question(origin, RecordType::SOA);
-    message.metadata.op_code = OpCode::Update;
-    message.edns = None;
-    let none = |owner: Name, kind| {
-        let mut record = Record::update0(owner, 0, kind);
-        record.dns_class = DNSClass::NONE;
-        record
-    };
-    let key = |set: &RecordSet| (set.name.clone(), set.kind);
-    let going: BTreeSet<_> = change.remove.iter().map(key).collect();
-    for set in &change.remove {
-        // Prerequisite: the set has exactly these records (section 2.4.2).
-        for mut record in wire::records(set)? {
-            record.ttl = 0;
-            message.answers.push(record);
-        }
-    }
-    for set in &change.add {
-        let owner = wire::name(&set.name)?;
-        if !going.contains(&key(set)) {
-            message.answers.push(none(owner.clone(), wire::kind(set.kind)));
-        }
-        // Servers silently ignore additions that conflict with a CNAME (section 3.4.2.2).
-        let name_goes = change.remove.iter().any(|other| other.name == set.name);
-        if set.kind == RecordKind::Cname && !name_goes {
-            message.answers.push(none(owner, RecordType::ANY));
-        } else if set.kind != RecordKind::Cname
-            && !going.contains(&(set.name.clone(), RecordKind::Cname))
-        {
-            message.answers.push(none(owner, RecordType::CNAME));
-        }
-    }
-    for set in &change.remove {
-        let mut record = Record::update0(wire::name(&set.name)?, 0, wire::kind(set.kind));
-        record.dns_class = DNSClass::ANY;
-        message.authorities.push(record);
-    }
-    for set in &change.add {
-        message.authorities.extend(wire::records(set)?);
-    }
-    Ok(message)
 }

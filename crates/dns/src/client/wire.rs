@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
+use hickory_proto::op::Message;
 use hickory_proto::rr::rdata::{CNAME, TXT};
 use hickory_proto::rr::{Name, RData, Record, RecordType};
 use vaultyard_model::port::zone::{RecordKind, RecordName, RecordSet};
@@ -69,6 +70,22 @@ fn value(data: &RData) -> Option<(RecordKind, String)> {
 /// Returns a name in lower case, without the trailing dot.
 pub(super) fn plain(name: &Name) -> String {
     name.to_ascii().trim_end_matches('.').to_ascii_lowercase()
+}
+
+/// Returns whether the record has this name.
+pub(super) fn is_at(record: &Record, name: &RecordName) -> bool {
+    plain(&record.name) == name.as_str()
+}
+
+/// Describes the delegation, if the response refers to the name servers of a zone below `origin`.
+pub(super) fn delegation(response: &Message, origin: &RecordName) -> Option<String> {
+    let mut records = response.authorities.iter().filter(|_| !response.metadata.authoritative);
+    records.find_map(|record| {
+        let RData::NS(server) = &record.data else { return None };
+        let child = RecordName::new(&plain(&record.name)).ok()?;
+        (child != *origin && child.is_in(origin))
+            .then(|| format!("{child} is delegated to the name server {}", plain(&server.0)))
+    })
 }
 
 /// Groups records of supported types into sorted sets. Skips names that Vaultyard could not have written.

@@ -213,3 +213,17 @@ fn the_records_of_a_lost_instance_are_taken_over_by_naming_it() {
     assert_eq!(plan(&zone, &other, &rules), Plan::default());
     assert_eq!(plan_for_instance(&zone, "one", &one, false).steps, []);
 }
+
+#[test]
+fn records_that_the_zone_cannot_hold_are_withheld() {
+    let naming = &Naming::default().in_zone(RecordName::new("ex.com").ok());
+    let rules =
+        Rules { owner: "us", instance: None, policy: DnsPolicy::Sync, naming, approved: None };
+    for (record, why) in [
+        (wanted("vault.flex.com", RecordKind::A, "10.0.0.1"), "outside the zone ex.com"),
+        (wanted("ex.com", RecordKind::Cname, "lb.example"), "cannot be a CNAME"),
+    ] {
+        let plan = plan(&[], &[record], &rules);
+        assert!(plan.steps.is_empty() && plan.withheld[0].why.contains(why), "{plan:?}");
+    }
+}

@@ -9,6 +9,8 @@ use super::encryption::{EncryptError, TextKey, Unread, plain};
 
 /// The placeholder for the record type in a prefix or suffix.
 const KIND: &str = "%{record_type}";
+/// The start of the label that holds the ownership record of a zone's apex, if its usual name is outside the zone.
+const APEX: &str = "_owner-";
 /// The record types that external-dns recognizes at the start of a name.
 const KNOWN: [&str; 10] = ["a", "aaaa", "cname", "ns", "mx", "ptr", "srv", "naptr", "txt", "dname"];
 
@@ -20,6 +22,7 @@ pub struct Naming {
     suffix: String,
     wildcard: String,
     key: Option<TextKey>,
+    zone: Option<RecordName>,
 }
 
 /// Both a prefix and a suffix are given.
@@ -65,6 +68,7 @@ impl Naming {
             suffix: lower(suffix),
             wildcard: lower(wildcard),
             key: None,
+            zone: None,
         })
     }
 
@@ -72,6 +76,17 @@ impl Naming {
     #[must_use]
     pub fn encrypted(self, key: Option<TextKey>) -> Self {
         Self { key, ..self }
+    }
+
+    /// Sets the zone that holds the records, if it is known.
+    #[must_use]
+    pub fn in_zone(self, zone: Option<RecordName>) -> Self {
+        Self { zone, ..self }
+    }
+
+    /// Returns the zone that holds the records, if it is known.
+    pub(crate) fn zone(&self) -> Option<&RecordName> {
+        self.zone.as_ref()
     }
 
     /// Returns the ownership record's value for this claim.
@@ -112,7 +127,11 @@ impl Naming {
     ) -> Result<RecordName, Unnamed> {
         let kind = kind.as_str().to_ascii_lowercase();
         let label = if self.names_kind() { "" } else { &format!("{kind}-") };
-        let wanted = self.affixed(name, label, &kind);
+        let mut wanted = self.affixed(name, label, &kind);
+        // Most schemes put the record next to the name, which for the apex is in the parent zone.
+        if self.zone() == Some(name) && !wanted.ends_with(&format!(".{name}")) {
+            wanted = format!("{APEX}{kind}.{name}");
+        }
         let wrong = |why| Unnamed { name: name.clone(), wanted: wanted.clone(), why };
         if wanted.contains('*') {
             return Err(wrong(Wrong::Wildcard));
@@ -179,6 +198,19 @@ mod tests {
             assert_eq!(naming.registry_record_name(&name(host), kind).unwrap().as_str(), expected);
         }
         assert_eq!(Naming::new("a", "b", "").unwrap_err(), NamingError);
+    }
+
+    #[test]
+    fn the_ownership_record_of_the_apex_is_inside_the_zone() {
+        for (prefix, expected) in [
+            ("", "_owner-a.vault.ex.com"),
+            ("txt.", "_owner-a.vault.ex.com"),
+            ("%{record_type}.", "a.vault.ex.com"),
+        ] {
+            let apex = name("vault.ex.com");
+            let naming = Naming::new(prefix, "", "").unwrap().in_zone(Some(apex.clone()));
+            assert_eq!(naming.registry_record_name(&apex, RecordKind::A), Ok(name(expected)));
+        }
     }
 
     #[test]

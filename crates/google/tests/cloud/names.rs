@@ -4,7 +4,7 @@ use vaultyard_emulators::google_dns::FakeCloudDns;
 use vaultyard_google::{Account, GoogleDns, ZoneChoice};
 use vaultyard_model::DnsName;
 use vaultyard_model::cluster::{Visibility, Web};
-use vaultyard_model::port::zone::{DnsZone, ZoneError};
+use vaultyard_model::port::zone::{DnsZone, RecordName, ZoneError};
 use vaultyard_testkit::contract;
 
 fn zone(service: &FakeCloudDns, below: &str, visibility: Visibility) -> GoogleDns {
@@ -41,6 +41,21 @@ async fn a_role_on_the_named_zone_is_enough() {
     let unnamed = zone(&service, "vault.example.test", Visibility::Public);
     let why = unnamed.records().await.unwrap_err().to_string();
     assert!(why.contains("set spec.dns.provider.googleCloudDns.managedZone"), "{why}");
+}
+
+#[tokio::test]
+async fn a_name_outside_the_named_zone_is_found_among_the_zones_of_the_project() {
+    let service = FakeCloudDns::start().await;
+    let (project, name) = ("p".to_owned(), Some("everybody".to_owned()));
+    let below = DnsName::new("vault.example.test").unwrap();
+    let choice = ZoneChoice { project, name, visibility: Visibility::Public, below };
+    let zone =
+        GoogleDns::new(Account::anonymous(), Web::new(service.url()).as_ref(), choice).unwrap();
+    let other = RecordName::new("_acme-challenge.proofs.test").unwrap();
+    assert_eq!(zone.containing(&other).origin().await.unwrap().as_str(), "test");
+    service.grant_only("everybody");
+    let why = zone.containing(&other).origin().await.unwrap_err().to_string();
+    assert!(why.contains("roles/dns.reader"), "{why}");
 }
 
 #[tokio::test]

@@ -146,7 +146,7 @@ pub(crate) struct Rfc2136 {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-vaultyard-default" = "the servers in the zone's NS records"))]
     pub(crate) name_servers: Vec<FormattedString<NameServer>>,
-    /// A file with the TSIG key that signs updates, in the format of `tsig-keygen` and `nsupdate -k`.
+    /// A file with the TSIG key that signs updates, in any format of `nsupdate` or Knot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "updates are not signed"))]
     pub(crate) key_file: Option<FormattedString<PathBuf>>,

@@ -166,7 +166,7 @@ pub struct Rfc2136 {
     pub server: NameServer,
     /// The authoritative servers. If empty, the zone's NS records are used.
     pub name_servers: Vec<NameServer>,
-    /// The TSIG key file, in the format of `tsig-keygen`. Without it, updates are not signed.
+    /// The TSIG key file. Without it, updates are not signed.
     pub key_file: Option<PathBuf>,
 }
 

@@ -53,6 +53,12 @@ impl RecordName {
         &self.0
     }
 
+    /// Returns this name and each name above it, the longest first.
+    pub fn ancestors(&self) -> impl Iterator<Item = Self> + use<> {
+        let parent = |name: &Self| name.0.split_once('.').map(|(_, rest)| Self(rest.to_owned()));
+        std::iter::successors(Some(self.clone()), parent)
+    }
+
     /// Returns whether this name is `zone` or a subdomain of it.
     pub fn is_in(&self, zone: &Self) -> bool {
         self.0 == zone.0 || self.0.strip_suffix(&zone.0).is_some_and(|rest| rest.ends_with('.'))
@@ -150,6 +156,18 @@ pub enum ZoneError {
 /// A DNS zone at a provider.
 #[async_trait]
 pub trait DnsZone: Send + Sync {
+    /// Returns the name of the zone's apex.
+    ///
+    /// # Errors
+    /// [`ZoneError`] if the provider has no such zone or cannot be queried.
+    async fn origin(&self) -> Result<RecordName, ZoneError>;
+
+    /// Returns a client with the same credentials for the zone that contains `name`. The zone is looked up on first use.
+    fn containing(&self, name: &RecordName) -> Arc<dyn DnsZone>;
+
+    /// Makes the next call of [`records`](Self::records) read the zone again, even if its serial number is unchanged.
+    fn invalidate(&self) {}
+
     /// Returns the authoritative servers if the provider knows them, or an empty list for a private zone. `None` means
     /// that the zone's NS records apply.
     ///
@@ -165,7 +183,7 @@ pub trait DnsZone: Send + Sync {
     /// [`ZoneError`]. A partial zone is never returned.
     async fn records(&self) -> Result<Arc<[RecordSet]>, ZoneError>;
 
-    /// Returns the current record sets for one name.
+    /// Returns the record sets that are stored at one name. A wildcard that matches the name does not count.
     ///
     /// # Errors
     /// [`ZoneError`] if the zone cannot be read.

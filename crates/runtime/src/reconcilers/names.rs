@@ -155,8 +155,8 @@ impl Names {
             DnsPolicy::Sync if waiting.is_some() => DnsPolicy::UpsertOnly,
             policy => policy,
         };
-        let found = match found {
-            Ok(found) => found,
+        let (found, origin) = match self.with_origin(found).await {
+            Ok(zone) => zone,
             Err(error) => {
                 let all = records.iter().map(|one| row(one, None, Err(error.to_string())));
                 rows.extend(all);
@@ -167,7 +167,7 @@ impl Names {
                 return Err(said(error));
             }
         };
-        let (owner, naming) = (&self.owner, &self.naming);
+        let (owner, naming) = (&self.owner, &self.naming.clone().in_zone(Some(origin)));
         let approved = self.approved.borrow().clone();
         let instance = Instance { leaving, ..self.instance.clone() };
         let rules = Rules {
@@ -220,6 +220,8 @@ impl Names {
             match error(row) {
                 None => drop(self.before.right.insert(key(one), row.clone())),
                 Some(why) if is_own(one) && waiting.is_none() => {
+                    // The cause may be removed without a change of the serial number.
+                    self.zone.invalidate();
                     let of_zone = refused.get(&one.name).cloned().map(said);
                     let held = plan.withheld.iter().any(|held| held.name == one.name);
                     let stuck = held || of_zone.is_some_and(|waiting| waiting.stuck);
@@ -249,12 +251,19 @@ impl Names {
         waiting.map_or(Ok(!plan.steps.is_empty()), Err)
     }
 
+    async fn with_origin(
+        &self,
+        found: Result<Arc<[RecordSet]>, ZoneError>,
+    ) -> Result<(Arc<[RecordSet]>, RecordName), ZoneError> {
+        Ok((found?, self.zone.origin().await?))
+    }
+
     async fn look(&self, servers: &NameServers, one: &Wanted, time_limit: bool) -> Record {
         row(one, Some(self.owner.clone()), Ok(answers(servers, one, time_limit).await))
     }
 }
 
-/// Returns each server's answer and the first mismatch. With `patience`, waits for the change to propagate.
+/// Returns each server's answer and the first mismatch. With `time_limit`, waits for the change to propagate.
 async fn answers(
     servers: &NameServers,
     one: &Wanted,
@@ -264,7 +273,7 @@ async fn answers(
     if time_limit {
         servers.agree(&one.name, one.kind, TIMEOUT, holds).await.ok();
     }
-    let answers = servers.ask(&one.name, one.kind).await;
+    let answers = servers.ask(&one.name, one.kind, holds).await;
     let lacking = answers.iter().find(|answer| !answer.values.as_ref().is_ok_and(holds));
     let lacking = lacking.map(|Answer { server, values }| match values {
         Ok(values) if values.is_empty() => format!("{server} has no such record yet"),
@@ -344,13 +353,17 @@ mod tests {
     #[tokio::test]
     async fn a_record_that_the_policy_retains_is_reported_and_blocks_nothing() {
         let zone: Arc<dyn DnsZone> = Arc::new(FakeZone::default());
-        let below = DnsName::new("example.com").unwrap();
         let (host, other) = (wanted("vault.example.com"), wanted("other.example.com"));
         let records = vec![host.clone(), other.clone()];
         let (desired, seen) = watch::channel(Desired { records, ..Desired::default() });
         let mut names = Names {
             instance: Instance { id: "one".to_owned(), trusts_owner_id: true, leaving: false },
-            servers: NameServers { zone: zone.clone(), first: None, listed: Vec::new(), below },
+            servers: NameServers {
+                zone: zone.clone(),
+                first: None,
+                listed: Vec::new(),
+                signer: None,
+            },
             zone,
             desired: seen,
             host: host.name.clone(),

@@ -1,5 +1,8 @@
 //! `vaultyard dns plan` and `vaultyard dns ownership`: offline previews of changes to a zone.
 
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
 use std::process::ExitCode;
 
 use vaultyard_api::{DnsPlan as Planned, DnsRecord, OwnershipRecord, WithheldRecord};
@@ -7,9 +10,9 @@ use vaultyard_dns::plan::{Rules, Wanted, plan};
 use vaultyard_dns::registry::{Claim, Naming};
 use vaultyard_dns::zone_file;
 use vaultyard_model::cluster;
-use vaultyard_model::port::zone::{RecordKind, RecordSet};
+use vaultyard_model::port::zone::{RecordKind, RecordName, RecordSet};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
-use vaultyard_runtime::names::text_key;
+use vaultyard_runtime::names::{decode, text_key};
 use vaultyard_runtime::system::SystemRandom;
 
 use crate::arguments::{DnsNaming, DnsOwnership, DnsPlan, DnsPolicy};
@@ -36,7 +39,7 @@ fn kind(text: &str) -> Result<RecordKind, Failure> {
 
 pub(in crate::command) fn ownership(arguments: &DnsOwnership) -> Result<ExitCode, Failure> {
     let name = zone_file::name(&arguments.name).map_err(wrong)?;
-    let naming = naming(&arguments.naming)?;
+    let naming = naming(&arguments.naming)?.in_zone(origin(arguments.origin.as_deref())?);
     let place = naming.registry_record_name(&name, kind(&arguments.kind)?).map_err(bad_input)?;
     let claim = Claim::new(&arguments.owner, &arguments.resource);
     let text = naming.text(&claim, &SystemRandom).map_err(bad_input)?;
@@ -47,19 +50,29 @@ pub(in crate::command) fn ownership(arguments: &DnsOwnership) -> Result<ExitCode
     Ok(ExitCode::SUCCESS)
 }
 
-fn read(file: &std::path::Path) -> Result<String, Failure> {
-    let length = std::fs::metadata(file).map_err(cannot("read", file))?.len();
-    if length > LARGEST {
-        return Err(wrong(format!("{} is larger than {LARGEST} bytes", file.display())));
+fn origin(argument: Option<&str>) -> Result<Option<RecordName>, Failure> {
+    argument.map(zone_file::name).transpose().map_err(wrong)
+}
+
+fn read(path: &Path) -> Result<String, Failure> {
+    let file = File::open(path).map_err(cannot("read", path))?;
+    let (length, mut bytes) = (file.metadata().map_err(cannot("read", path))?.len(), Vec::new());
+    // A pipe has no length, so the reading is limited too.
+    if length <= LARGEST {
+        file.take(LARGEST + 1).read_to_end(&mut bytes).map_err(cannot("read", path))?;
     }
-    std::fs::read_to_string(file).map_err(cannot("read", file))
+    if length.max(bytes.len() as u64) > LARGEST {
+        return Err(wrong(format!("{} is larger than {LARGEST} bytes", path.display())));
+    }
+    Ok(decode(&bytes))
 }
 
 pub(in crate::command) fn show_plan(arguments: &DnsPlan) -> Result<ExitCode, Failure> {
-    let origin = arguments.origin.as_deref().map(zone_file::name).transpose().map_err(wrong)?;
-    let file = arguments.zone_file.display();
-    let zone = zone_file::read(&read(&arguments.zone_file)?, origin.as_ref())
-        .map_err(|why| wrong(format!("{file}: {why}")))?;
+    let (file, origin) = (&arguments.zone_file, origin(arguments.origin.as_deref())?);
+    let directory = file.parent().unwrap_or(file);
+    let include = |name: &str| read(&directory.join(name)).map_err(|it| it.message().to_owned());
+    let zone = zone_file::read(&read(file)?, origin.as_ref(), &include)
+        .map_err(|why| wrong(format!("cannot read the zone from {}: {why}", file.display())))?;
     let file = arguments.desired.display();
     let desired: Vec<DnsRecord> = serde_json::from_str(&read(&arguments.desired)?)
         .map_err(|error| wrong(format!("{file}: {error}")))?;
@@ -79,10 +92,10 @@ pub(in crate::command) fn show_plan(arguments: &DnsPlan) -> Result<ExitCode, Fai
             DnsPolicy::UpsertOnly => cluster::DnsPolicy::UpsertOnly,
             DnsPolicy::Sync => cluster::DnsPolicy::Sync,
         },
-        naming: &naming(&arguments.naming)?,
+        naming: &naming(&arguments.naming)?.in_zone(zone.origin),
         approved: None,
     };
-    let plan = plan(&zone, &usable, &rules);
+    let plan = plan(&zone.sets, &usable, &rules);
     let steps = || plan.steps.iter();
     let planned = Planned {
         create: steps().flat_map(|step| &step.create).map(record).collect(),

@@ -218,6 +218,9 @@ fn welcome(
 ) {
     progress.end();
     let known = assembly.prepared().known();
+    // Applying the settings takes time, and `print_changes` starts from the current status.
+    let current = assembly.channels.status.borrow().clone();
+    let status = current.as_ref().unwrap_or(status);
     progress.say(summary::ready(&known, status, began.elapsed(), in_background));
 }
 

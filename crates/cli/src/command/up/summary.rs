@@ -5,7 +5,8 @@ use std::time::Duration;
 use vaultyard_daemon::state::LocalState;
 use vaultyard_model::cluster::{Dns, DnsProvider};
 use vaultyard_model::duration::Short;
-use vaultyard_model::status::Status;
+use vaultyard_model::status::{ControllerStatus, Status};
+use vaultyard_plan::reconcilers::NAMES;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system;
@@ -24,10 +25,9 @@ pub(crate) fn ready(
     let condition = |kind| status.conditions.iter().find(|condition| condition.kind == kind);
     let pending = |kind| condition(kind).filter(|it| !it.holds).map(|it| &it.message);
     let Dns { host, provider, .. } = &cluster.dns;
-    let names = match (provider, pending("NamesPublished")) {
-        (DnsProvider::Embedded, _) => format!("{host} and others, served on {}", known.layout.dns),
-        (_, Some(why)) => format!("{host}, not published yet: {why}"),
-        (_, None) => format!("{host}, published at {provider}"),
+    let names = match provider {
+        DnsProvider::Embedded => format!("{host} and others, served on {}", known.layout.dns),
+        _ => format!("{host}, {}", publication(&status.controllers, provider)),
     };
     let mut lines = vec![
         String::new(),
@@ -48,6 +48,15 @@ pub(crate) fn ready(
         lines.push("Ctrl-C stops the servers in order; data and keys are kept.".to_owned());
     }
     lines.join("\n")
+}
+
+/// Describes the state of the host name at its provider. It counts as published only once that was observed.
+fn publication(controllers: &[ControllerStatus], provider: &DnsProvider) -> String {
+    match controllers.iter().find(|it| it.name == NAMES.reported_as) {
+        Some(ControllerStatus { ready: true, .. }) => format!("published at {provider}"),
+        Some(ControllerStatus { last_error: Some(why), .. }) => format!("not published: {why}"),
+        _ => format!("waiting for the first response from {provider}"),
+    }
 }
 
 /// Returns the commands to try. The first one sets up the shell for the others.
@@ -91,4 +100,21 @@ pub(crate) fn at_once() -> Failure {
     Failure::text(Kind::Interrupted, "stopped immediately; the servers were killed").hint(
         "requests in flight were interrupted and may or may not have taken effect; acknowledged writes are on disk. Run `vaultyard up` to resume",
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_is_called_published_only_once_it_is() {
+        let described = |ready, error: Option<&str>| {
+            let last_error = error.map(str::to_owned);
+            let names = ControllerStatus { name: "names", ready, last_success: None, last_error };
+            publication(&[names], &DnsProvider::Embedded)
+        };
+        assert!(described(true, None).starts_with("published at"));
+        assert!(described(false, None).starts_with("waiting for"));
+        assert_eq!(described(false, Some("a wrong key")), "not published: a wrong key");
+    }
 }
