@@ -186,10 +186,15 @@ impl Acme {
     }
 }
 
-fn external(id: &str, key: &Secret) -> Result<ExternalAccountKey, AcmeError> {
-    let text = key.expose_text().unwrap_or_default().trim().trim_end_matches('=');
-    let bytes = URL_SAFE_NO_PAD.decode(text).map(Zeroizing::new);
+/// Parses the credentials of an external account binding.
+///
+/// # Errors
+/// Fails if the key is not base64url.
+pub fn external(id: &str, key: &Secret) -> Result<ExternalAccountKey, AcmeError> {
+    let text = key.expose_text().unwrap_or_default();
+    let text = text.trim_start_matches('\u{feff}').trim().trim_end_matches('=');
+    let bytes = URL_SAFE_NO_PAD.decode(text).ok().filter(|it| !it.is_empty()).map(Zeroizing::new);
     let bytes =
-        bytes.map_err(|_| AcmeError::own("the external account key is not valid base64url"))?;
+        bytes.ok_or_else(|| AcmeError::own("the external account key is not valid base64url"))?;
     Ok(ExternalAccountKey::new(id.to_owned(), &bytes))
 }

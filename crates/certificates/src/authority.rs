@@ -2,7 +2,10 @@
 //!
 //! They are stored as `root.crt`, `servers.crt` and `clients.crt`, each with a matching `.key`. A key is written before
 //! its certificate, so a crash in between leaves nothing trusted, and the next run creates the certificate for the
-//! existing key. Existing entries are never overwritten.
+//! existing key. Existing keys are never overwritten.
+//!
+//! If a path length constraint allows no CA below a user-provided root, that root is also the server CA, and the client
+//! CA is self-signed. Only the cluster verifies client certificates, and it trusts the client CA directly.
 
 mod ca;
 mod error;
@@ -25,6 +28,7 @@ use self::ca::{Ca, Plan};
 pub use self::error::{AuthorityError, IssueError};
 use crate::inspect::{self, Certificate};
 use crate::store::{Access, FileError, PemStore, certificate_name};
+use crate::tls;
 use crate::wanted::{Usage, Wanted};
 
 /// The names of the three CAs in the store.
@@ -128,15 +132,12 @@ impl Authority {
         self.ca(usage).certificate.not_after
     }
 
-    /// Returns whether the CA for this usage issued the chain, which starts with the leaf.
+    /// Returns whether the CA for this usage issued the leaf that starts the chain, and the rest is up to date.
     pub(crate) fn issued(&self, chain: &[CertificateDer<'_>], usage: Usage) -> bool {
         let ca = self.ca(usage);
-        match chain {
-            [leaf, issuer, ..] => {
-                *issuer == ca.der && inspect::signed_by(leaf, &ca.der).unwrap_or(false)
-            }
-            _ => false,
-        }
+        let [leaf, issuers @ ..] = chain else { return false };
+        tls::certificates(ca.chain.as_bytes()).is_ok_and(|expected| expected == issuers)
+            && inspect::signed_by(leaf, &ca.der).unwrap_or(false)
     }
 
     fn ca(&self, usage: Usage) -> &Ca {
@@ -165,9 +166,14 @@ fn open_all(
         parent,
     };
     let root = plan(ROOT, ROOT_LIFETIME, None, None).open(store, random, now)?;
-    let below = |name, usage| plan(name, CA_LIFETIME, Some(usage), Some(&root));
-    let servers = below(SERVERS, Usage::Server).open(store, random, now)?;
-    let clients = below(CLIENTS, Usage::Client).open(store, random, now)?;
+    let servers = plan(SERVERS, CA_LIFETIME, Some(Usage::Server), Some(&root));
+    if !root.allows_intermediate() && store.read(&certificate_name(&servers.name))?.is_none() {
+        root.copy_to(store, &servers.name)?;
+    }
+    let servers = servers.open(store, random, now)?;
+    let parent = (servers.der != root.der).then_some(&root);
+    let clients =
+        plan(CLIENTS, CA_LIFETIME, Some(Usage::Client), parent).open(store, random, now)?;
     Ok([root, servers, clients])
 }
 

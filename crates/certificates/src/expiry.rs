@@ -1,12 +1,10 @@
 //! Decides when an expiring certificate needs an operator. No I/O.
 
 use jiff::{SignedDuration, Timestamp};
-use rustls_pki_types::CertificateDer;
-use rustls_pki_types::pem::PemObject;
 use vaultyard_model::port::reconciler::Waiting;
 
 use crate::inspect::Certificate;
-use crate::renew;
+use crate::{renew, supplied};
 
 /// The time that a renewed certificate may take to be served. Kubelet needs up to two minutes.
 const DELIVERY: SignedDuration = SignedDuration::from_mins(3);
@@ -82,11 +80,10 @@ impl Expiry {
     }
 }
 
-/// Parses the valid certificates of a PEM text.
-pub fn certificates(pem: &[u8]) -> impl Iterator<Item = Certificate> + '_ {
-    CertificateDer::pem_slice_iter(pem)
-        .map_while(Result::ok)
-        .filter_map(|der| Certificate::from_der(&der).ok())
+/// Parses the certificates of a PEM text. An invalid text has none.
+pub fn certificates(pem: &[u8]) -> impl Iterator<Item = Certificate> {
+    let all = supplied::certificates(pem).unwrap_or_default();
+    all.into_iter().filter_map(|der| Certificate::from_der(&der).ok())
 }
 
 /// Describes the certificates that need an operator at `now`, if any. It is `stuck` once one has expired.

@@ -7,8 +7,8 @@ use jiff::Timestamp;
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 use x509_parser::certificate::X509Certificate;
-use x509_parser::extensions::X509Extension;
-use x509_parser::extensions::{ExtendedKeyUsage, GeneralName};
+use x509_parser::error::X509Error;
+use x509_parser::extensions::{ExtendedKeyUsage, GeneralName, ParsedExtension, X509Extension};
 use x509_parser::prelude::FromDer;
 
 /// A parsed certificate.
@@ -109,15 +109,31 @@ impl Certificate {
     }
 }
 
-/// Returns why Go or OpenSSL would refuse server certificates from an intermediate CA below this
-/// one. A handshake with rustls does not show it, because rustls ignores these parts of a root.
-pub(crate) fn unfit_as_root(der: &[u8]) -> Option<String> {
+/// The reason why a certificate cannot issue others.
+pub(crate) const NOT_A_CA: &str =
+    "is not a CA certificate: it needs the basic constraint CA:TRUE and the key usage keyCertSign";
+
+/// Returns whether this CA's path length constraint allows `below` further CAs between it and a leaf.
+pub(crate) fn allows_below(der: &[u8], below: usize) -> bool {
+    let limit = || x509(der).ok()?.basic_constraints().ok()??.value.path_len_constraint;
+    limit().is_none_or(|limit| usize::try_from(limit).unwrap_or(usize::MAX) >= below)
+}
+
+/// Returns why Go or OpenSSL would refuse server certificates with `below` CAs between them and this one. A handshake
+/// with rustls does not show it, because rustls ignores these parts of a root.
+pub(crate) fn unfit_as_issuer(der: &[u8], below: usize) -> Option<String> {
     let x509 = x509(der).ok()?;
-    let constraints = x509.basic_constraints().ok().flatten();
-    let has_depth =
-        constraints.is_some_and(|it| it.value.ca && it.value.path_len_constraint != Some(0));
-    if !has_depth || x509.key_usage().ok().flatten().is_some_and(|it| !it.value.key_cert_sign()) {
-        return Some("may not sign other certificate authorities".to_owned());
+    // Version 1 has no extensions, and clients accept it only for a root.
+    let is_old_root = below > 0 && x509.extensions().is_empty() && is_self_issued(der);
+    let may_sign = x509.key_usage().ok().flatten().is_none_or(|it| it.value.key_cert_sign());
+    if !(is_old_root || x509.is_ca() && may_sign) {
+        return Some(NOT_A_CA.to_owned());
+    }
+    if !allows_below(der, below) {
+        return Some(format!(
+            "has a path length constraint (pathlen) of less than {below}, so clients would reject the certificates \
+             of this CA; have it signed by a CA further up"
+        ));
     }
     let usages = x509.extended_key_usage().ok().flatten();
     if usages.is_some_and(|it| !it.value.server_auth && !it.value.any) {
@@ -138,6 +154,29 @@ pub(crate) fn signed_by(der: &[u8], issuer: &[u8]) -> Result<bool, InspectError>
     let (subject, issuer) = (x509(der)?, x509(issuer)?);
     Ok(subject.issuer().as_raw() == issuer.subject().as_raw()
         && subject.verify_signature(Some(issuer.public_key())).is_ok())
+}
+
+/// Like [`signed_by`], but relies on the names if the signature algorithm is not supported.
+pub(crate) fn issued_by(der: &[u8], issuer: &[u8]) -> bool {
+    let (Ok(subject), Ok(issuer)) = (x509(der), x509(issuer)) else { return false };
+    subject.issuer().as_raw() == issuer.subject().as_raw()
+        && subject.verify_signature(Some(issuer.public_key()))
+            != Err(X509Error::SignatureVerificationError)
+}
+
+/// Returns whether the certificate is its own issuer, as a root is.
+pub(crate) fn is_self_issued(der: &[u8]) -> bool {
+    issued_by(der, der)
+}
+
+/// Returns the subject in DER, and the subject key identifier if there is one.
+pub(crate) fn identity(der: &[u8]) -> Result<(Vec<u8>, Option<Vec<u8>>), InspectError> {
+    let x509 = x509(der)?;
+    let id = x509.iter_extensions().find_map(|it| match it.parsed_extension() {
+        ParsedExtension::SubjectKeyIdentifier(id) => Some(id.0.to_vec()),
+        _ => None,
+    });
+    Ok((x509.subject().as_raw().to_vec(), id))
 }
 
 fn x509(der: &[u8]) -> Result<X509Certificate<'_>, InspectError> {

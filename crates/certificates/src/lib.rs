@@ -4,6 +4,8 @@
 //! |---|---|---|
 //! | [`wanted`] | specifies the desired leaves | none |
 //! | [`inspect`] | parses certificates | none |
+//! | [`supplied`] | reads and checks the certificates and keys that users supply | none |
+//! | [`request`] | creates a certificate signing request for the cluster's CA | none |
 //! | [`renew`] | decides whether and why to reissue a leaf | none |
 //! | [`expiry`] | decides when an expiring certificate needs an operator | none |
 //! | [`store`] | stores keys and certificates in a directory or in memory | files |
@@ -27,8 +29,10 @@ pub mod inspect;
 pub mod leaf;
 pub mod leaves;
 pub mod renew;
+pub mod request;
 mod sign;
 pub mod store;
+pub mod supplied;
 pub mod tls;
 mod trial;
 pub mod wanted;

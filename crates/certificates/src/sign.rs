@@ -1,4 +1,4 @@
-//! Builds certificate parameters for signing. No I/O.
+//! Builds and signs certificates. No I/O.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -7,15 +7,81 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
-    KeyUsagePurpose, SanType, SerialNumber,
+    KeyIdMethod, KeyPair, KeyUsagePurpose, SanType, SerialNumber, SigningKey,
 };
+use rustls_pki_types::CertificateDer;
 use vaultyard_model::DnsName;
 use vaultyard_model::port::clock::Random;
 
+use crate::inspect::{self, InspectError};
+use crate::supplied;
 use crate::wanted::{Usage, Wanted};
 
 /// The tolerated clock skew. Certificates are backdated by this much.
 const CLOCK_SKEW: Duration = Duration::from_secs(5 * 60);
+
+/// The position of the issuer in a `TBSCertificate` (RFC 5280, section 4.1).
+const ISSUER_FIELD: usize = 3;
+
+/// A CA's key, with the name and key identifier that its certificates refer to.
+pub(crate) struct Signer {
+    issuer: rcgen::Issuer<'static, KeyPair>,
+    /// The CA's subject in DER. Clients compare it with a certificate's issuer byte for byte.
+    subject: Vec<u8>,
+}
+
+impl Signer {
+    pub(crate) fn new(certificate: &[u8], key: KeyPair) -> Result<Self, InspectError> {
+        let (subject, id) = inspect::identity(certificate)?;
+        let mut params = CertificateParams::default();
+        params.key_identifier_method = id.map_or(KeyIdMethod::Sha256, KeyIdMethod::PreSpecified);
+        Ok(Self { issuer: rcgen::Issuer::new(params, key), subject })
+    }
+
+    pub(crate) fn key(&self) -> &KeyPair {
+        self.issuer.key()
+    }
+
+    /// Issues a certificate for `key`, in PEM.
+    pub(crate) fn sign(
+        &self,
+        params: &CertificateParams,
+        key: &KeyPair,
+    ) -> Result<String, rcgen::Error> {
+        let draft = params.signed_by(key, &self.issuer)?;
+        let der = with_name(draft.der(), ISSUER_FIELD, &self.subject, self.key())?;
+        Ok(supplied::encode([&CertificateDer::from(der)]))
+    }
+}
+
+/// Replaces the name at `position` in a certificate or request, and signs it again. rcgen holds one value per attribute,
+/// so it cannot write a name such as Active Directory's `DC=com, DC=example, CN=CA`.
+pub(crate) fn with_name(
+    signed: &[u8],
+    position: usize,
+    name: &[u8],
+    key: &KeyPair,
+) -> Result<Vec<u8>, rcgen::Error> {
+    let invalid = || rcgen::Error::CouldNotParseCertificate;
+    let fields = |der: &[u8]| {
+        let read = yasna::parse_der(der, |all| all.collect_sequence_of(|field| field.read_der()));
+        read.map_err(|_| invalid())
+    };
+    let [body, algorithm, _] = <[_; 3]>::try_from(fields(signed)?).map_err(|_| invalid())?;
+    let mut body = fields(&body)?;
+    name.clone_into(body.get_mut(position).ok_or_else(invalid)?);
+    let body = sequence(&body);
+    let bytes = key.sign(&body)?;
+    let signature = yasna::construct_der(|it| it.write_bitvec_bytes(&bytes, bytes.len() * 8));
+    Ok(sequence(&[body, algorithm, signature]))
+}
+
+/// Encodes a SEQUENCE of fields that are already in DER.
+pub(crate) fn sequence(fields: &[Vec<u8>]) -> Vec<u8> {
+    yasna::construct_der(|writer| {
+        writer.write_sequence(|all| fields.iter().for_each(|field| all.next().write_der(field)));
+    })
+}
 
 /// Returns how far to backdate a certificate: at most a tenth of its lifetime, so that a new one is never already due.
 pub(crate) fn backdating(lifetime: Duration) -> Duration {

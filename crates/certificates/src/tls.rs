@@ -20,6 +20,7 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
 use crate::inspect::{Certificate, InspectError};
+use crate::supplied::Defect;
 
 pub use by_host::ByHost;
 pub use roots::{Roots, client_config_with};
@@ -50,6 +51,9 @@ pub enum TlsError {
     /// Clients would refuse the certificate.
     #[error("cannot serve the certificate: a test TLS handshake failed")]
     Refused(#[source] rustls::Error),
+    /// The chain does not verify.
+    #[error("cannot serve the certificate")]
+    Chain(#[source] Defect),
     /// A root cannot be trusted, or TLS cannot be set up.
     #[error("cannot set up TLS")]
     Setup(#[source] rustls::Error),
@@ -120,14 +124,6 @@ fn showing(
     };
     config.alpn_protocols = protocols.iter().map(|name| name.as_bytes().to_vec()).collect();
     Arc::new(config)
-}
-
-/// Returns a client configuration that trusts only these CAs and presents no certificate.
-///
-/// # Errors
-/// [`TlsError`] when one of them cannot be used.
-pub fn trusting(authorities: &[CertificateDer<'static>]) -> Result<Arc<ClientConfig>, TlsError> {
-    Ok(Arc::new(believing(authorities)?.with_no_client_auth()))
 }
 
 fn believing(

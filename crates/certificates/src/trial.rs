@@ -94,6 +94,20 @@ fn deliver(from: &mut Connection, to: &mut Connection) -> Result<(), Error> {
     Ok(())
 }
 
+/// Describes why a server certificate for these names was rejected.
+pub(crate) fn explain(error: &Error, names: &[String]) -> String {
+    let error = error.to_string();
+    // rustls has no variant for the first, and prints all its algorithm ids for the second.
+    if error.contains("NameConstraintViolation") {
+        format!("the name constraints of the CA must permit all of {}", names.join(", "))
+    } else if error.contains("UnsupportedSignatureAlgorithm") {
+        "the CA's chain uses a signature algorithm that TLS clients reject, such as SHA-1"
+            .to_owned()
+    } else {
+        error
+    }
+}
+
 fn general(error: impl ToString) -> Error {
     Error::General(error.to_string())
 }

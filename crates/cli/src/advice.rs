@@ -167,7 +167,6 @@ fn for_runtime_error(error: &RuntimeError) -> Option<String> {
         E::ProgramDoesNotRun { .. } => "nothing was changed; install a working binary at that path",
         E::NoTemporaryFolder { .. } => "set TMPDIR to use another directory for temporary files",
         E::Unreadable { .. }
-        | E::UnusableAuthority { .. }
         | E::UnusableFile { .. }
         | E::Document(_)
         | E::NotText(_)

@@ -21,7 +21,7 @@ use clap_complete::Shell;
 use vaultyard_daemon::address::Address;
 use vaultyard_model::Version;
 
-pub(crate) use certificates::{Certificates, CertificatesCommand};
+pub(crate) use certificates::{Certificates, CertificatesCommand, Csr};
 pub(crate) use delivery::{
     Approve, Deliver, History, HistoryCommand, Maintenance, Promote, Reject, Releases,
     ReleasesCommand, Rollback, Signature,
@@ -248,7 +248,7 @@ On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass
     /// Take, list, verify, restore, import or delete snapshots
     #[command(subcommand)]
     Snapshot(Snapshot),
-    /// List the certificates, or rotate the private CA
+    /// List the certificates, request a CA certificate, or rotate the private CA
     Certificates(Certificates),
     /// List the DNS records, preview zone changes, or approve deletions
     Dns(Dns),

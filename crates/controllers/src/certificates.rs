@@ -232,10 +232,8 @@ impl Reconciler {
             return Err(lost(secret.object(), &believed));
         }
         // The files of a user-provided CA are required only when they are read.
-        let given = || {
-            let cluster = cluster.with_provider_files_in(Path::new(PROVIDER_FOLDER));
-            identities::given_authority(&cluster, now)
-        };
+        let mounted = cluster.with_provider_files_in(Path::new(PROVIDER_FOLDER));
+        let given = || identities::given_authority(&mounted, now);
         let (name, needed, random) = (&cluster.name, needed::all(cluster, names)?, &*self.random);
         if !Authority::has_root(&entries).map_err(failed)?
             && let Some(given) = given()?
@@ -260,6 +258,7 @@ impl Reconciler {
             };
             advance().err().map(|failure| format!("{}{failure}", refused(&asked)))
         });
+        identities::update_issuers(&mounted, &mut entries)?;
         let published = self.secrets.identities.entry(instance::ENTRY).await.map_err(failed)?;
         let instance = instance::ensure(&mut entries, published, random)?;
         let authority = Authority::open(&mut entries, &cluster.name, &*self.random, now);

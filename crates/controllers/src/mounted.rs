@@ -3,15 +3,15 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use vaultyard_certificates::leaf::LeafError;
+use vaultyard_certificates::supplied::Chain;
 use vaultyard_certificates::tls::{ByHost, Swappable};
 use vaultyard_certificates::{Certificate, Leaf};
 use vaultyard_model::chain;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_render::kubernetes::pod::PUBLIC_FOLDER;
 use vaultyard_runtime::failure::{Failure, failed};
-use vaultyard_runtime::identities;
 use vaultyard_runtime::system::SystemClock;
+use vaultyard_runtime::{files, identities};
 
 /// A TLS certificate that is reloaded when its file changes.
 pub(crate) struct Mounted {
@@ -52,27 +52,28 @@ impl Mounted {
 
 /// The publicly trusted certificate, which may be issued after startup.
 pub(crate) struct Public {
-    /// The serial number of the served certificate, or empty if there is none yet.
-    serial: String,
+    /// The served chain, if there is one yet.
+    chain: Option<Chain>,
     shown: Arc<ByHost>,
 }
 
 impl Public {
     pub(crate) fn new(shown: Arc<ByHost>) -> Self {
-        Self { serial: String::new(), shown }
+        Self { chain: None, shown }
     }
 
     /// Loads the certificate if it exists and has changed.
     pub(crate) fn follow(&mut self) -> Result<(), String> {
-        let folder = Path::new(PUBLIC_FOLDER);
-        let leaf = match Leaf::load(folder) {
-            Err(LeafError::None { .. }) => return Ok(()),
-            leaf => leaf.map_err(|error| chain(&error))?,
-        };
-        if leaf.certificate.serial != self.serial {
-            let pair = leaf.pair().map_err(|error| chain(&error))?;
+        let [certificate, key] = ["tls.crt", "tls.key"].map(|it| Path::new(PUBLIC_FOLDER).join(it));
+        if !certificate.exists() || !key.exists() {
+            return Ok(());
+        }
+        let read = |path: &Path| files::read(path).map_err(|failure| failure.to_string());
+        let current = read(&certificate)?.chain().map_err(|error| error.to_string())?;
+        if self.chain.as_ref() != Some(&current) {
+            let pair = read(&key)?.pair(&current).map_err(|error| error.to_string())?;
             self.shown.show(&pair, SystemClock.now()).map_err(|error| chain(&error))?;
-            self.serial = leaf.certificate.serial;
+            self.chain = Some(current);
         }
         Ok(())
     }

@@ -37,7 +37,7 @@ impl Trusted {
 }
 
 /// Returns the fingerprint of each certificate.
-pub fn prints(pem: &str) -> BTreeSet<String> {
+fn prints(pem: &str) -> BTreeSet<String> {
     let all = certificates(pem.as_bytes()).unwrap_or_default();
     let read = all.iter().filter_map(|der| Certificate::from_der(der).ok());
     read.map(|certificate| certificate.fingerprint).collect()

@@ -190,6 +190,7 @@ pub async fn prepare(
         certificates::refuse_unusable_ca(cluster, &layout, now)?;
         given.provide(&mut folder).map_err(failed)?;
     }
+    identities::update_issuers(cluster, &mut folder)?;
     let authority = Authority::open(&mut folder, &cluster.name, &random, now).map_err(failed)?;
     let [proxy, own, administrator] = leaves(cluster, &layout, state.paths(), &authority, now)?;
     progress.done(format!("certificates are ready, issued by the private CA in {}", pki.display()));

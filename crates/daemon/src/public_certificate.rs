@@ -7,12 +7,13 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use vaultyard_certificates::acme::Memory;
 use vaultyard_certificates::authority::Issued;
+use vaultyard_certificates::supplied::Chain;
 use vaultyard_certificates::tls::{ByHost, Pair};
 use vaultyard_certificates::{Authority, Certificate, Folder, PemStore};
 use vaultyard_durable::PRIVATE;
-use vaultyard_keys::encryption::read_private;
 use vaultyard_model::port::clock::{Clock, Random};
 use vaultyard_model::{DnsName, Secret, chain};
+use vaultyard_runtime::files;
 use vaultyard_runtime::reconcilers::existing_certificate::Existing;
 use vaultyard_runtime::reconcilers::public_certificate::{PublicStore, is_shown};
 use vaultyard_runtime::system::SystemClock;
@@ -111,20 +112,17 @@ impl Existing for ExistingFiles {
         self.certificate.display().to_string()
     }
 
-    async fn chain(&self) -> Result<Option<String>, String> {
+    async fn chain(&self) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
         let path = self.certificate.clone();
-        let read = blocking(move || vaultyard_durable::read(&path)).await?;
-        Ok(read.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
+        let file = blocking(move || path.exists().then(|| files::read(&path)).transpose()).await?;
+        Ok(file.map(|file| file.content))
     }
 
-    async fn shown(&self, chain: &str, certificate: &Certificate) -> Result<(), String> {
+    async fn shown(&self, supplied: &Chain) -> Result<(), String> {
         let path = self.key.clone();
-        let key = blocking(move || read_private(&path)).await?;
-        let pair = Pair::from_pem(chain.as_bytes(), &key);
-        let pair = pair.map_err(|error| vaultyard_model::chain(&error))?;
-        self.served
-            .show(&pair, SystemClock.now())
-            .map_err(|error| vaultyard_model::chain(&error))?;
-        is_shown(self.address, &self.host, chain, certificate).await
+        let key = blocking(move || files::read_secret(&path)).await?;
+        let pair = key.pair(supplied).map_err(|error| error.to_string())?;
+        self.served.show(&pair, SystemClock.now()).map_err(|error| chain(&error))?;
+        is_shown(self.address, &self.host, &supplied.pem(), &supplied.leaf).await
     }
 }

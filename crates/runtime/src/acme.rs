@@ -7,7 +7,8 @@ use vaultyard_model::Secret;
 use vaultyard_model::cluster;
 use vaultyard_model::port::challenge::{ChallengeError, Challenges, Proof};
 
-use crate::failure::{Failure, bad_input, cannot};
+use crate::failure::{Failure, bad_input};
+use crate::files;
 
 /// A persistent DNS challenge record that the user maintains.
 pub struct PersistentChallenge;
@@ -33,7 +34,7 @@ pub fn authority(acme: &cluster::Acme) -> Result<Acme, Failure> {
         None => None,
     };
     let authorities = match &acme.authority_file {
-        Some(path) => Some(std::fs::read(path).map_err(cannot("read", path))?),
+        Some(path) => Some(files::read(path)?.bundle().map_err(bad_input)?.into_bytes()),
         None => None,
     };
     let client = Client {

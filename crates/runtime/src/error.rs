@@ -30,14 +30,6 @@ pub enum RuntimeError {
         /// The validation error.
         what: &'static str,
     },
-    /// The CA in the document cannot sign the cluster's CA.
-    #[error("cannot use the CA in {}: {what}", path.display())]
-    UnusableAuthority {
-        /// The path of the CA certificate.
-        path: PathBuf,
-        /// The reason why the CA cannot be used.
-        what: String,
-    },
     /// A document is invalid.
     #[error("{0}")]
     Document(Findings),

@@ -59,10 +59,9 @@ pub async fn blocking(read: impl FnOnce() -> Vec<Expiry> + Send + 'static) -> Ve
     tokio::task::spawn_blocking(read).await.unwrap_or_default()
 }
 
-/// Reads a PEM file. Anything but a regular file is skipped, because reading a pipe would block.
+/// Reads a PEM file.
 pub fn file(name: &str, replacement: Replacement, path: &Path) -> Option<Expiry> {
-    let pem = path.is_file().then(|| std::fs::read(path).ok())??;
-    Expiry::from_pem(name, replacement, &pem)
+    Expiry::from_pem(name, replacement, &crate::files::read(path).ok()?.content)
 }
 
 /// Returns the CAs whose text is in the document.

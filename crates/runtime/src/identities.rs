@@ -8,20 +8,19 @@ use std::time::Duration;
 use jiff::Timestamp;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName as TlsName;
-use vaultyard_certificates::authority::given::Given;
+use vaultyard_certificates::authority::given::{self, Given};
 use vaultyard_certificates::tls::{Swappable, client_config};
-use vaultyard_certificates::{Authority, Ensured, Leaf, Wanted};
-use vaultyard_keys::encryption::read_private;
+use vaultyard_certificates::{Authority, Ensured, Leaf, PemStore, Wanted};
 use vaultyard_model::access::Identity;
 use vaultyard_model::address::Host;
 use vaultyard_model::cluster::GivenCa;
 use vaultyard_model::layout::Site;
 use vaultyard_model::port::clock::Random;
-use vaultyard_model::{Address, Cluster, ClusterName, Secret, ServerName, Software};
+use vaultyard_model::{Address, Cluster, ClusterName, ServerName, Software};
 use vaultyard_vault::{Client, Endpoint, Session};
 
-use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, cannot, failed};
+use crate::failure::{Failure, bad_input, failed};
+use crate::files;
 
 /// The lifetime of a client certificate. It is renewed after two thirds of this.
 const LIFETIME: Duration = Duration::from_secs(30 * 24 * 3600);
@@ -29,11 +28,14 @@ const LIFETIME: Duration = Duration::from_secs(30 * 24 * 3600);
 /// Loads the parent of the cluster's CA, if the document specifies one.
 pub fn given_authority(cluster: &Cluster, now: Timestamp) -> Result<Option<Given>, Failure> {
     let Some(GivenCa { certificate, key }) = &cluster.certificates.given else { return Ok(None) };
-    let pem = std::fs::read(certificate).map_err(cannot("read", certificate))?;
-    let secret = Secret::new(read_private(key).map_err(bad_input)?.to_vec());
-    let given = Given::new(pem, secret, now);
-    let odd = |what| RuntimeError::UnusableAuthority { path: certificate.clone(), what };
-    given.map(Some).map_err(|what| bad_input(odd(what)))
+    let (certificate, key) = (files::read(certificate)?, files::read_secret(key)?);
+    Given::new(&certificate, &key, now).map(Some).map_err(bad_input)
+}
+
+/// Updates the issuers that are sent above the document's CA. Its file may be deleted once the cluster exists.
+pub fn update_issuers(cluster: &Cluster, store: &mut dyn PemStore) -> Result<(), Failure> {
+    let file = cluster.certificates.given.as_ref().and_then(|it| files::read(&it.certificate).ok());
+    file.map_or(Ok(()), |file| given::update_issuers(store, &file).map_err(failed))
 }
 
 /// Returns the directory of an identity's certificate.

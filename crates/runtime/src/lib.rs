@@ -11,6 +11,7 @@ pub mod error;
 pub mod expiry;
 pub mod failure;
 pub mod faults;
+pub mod files;
 pub mod http1;
 pub mod http_challenges;
 pub mod identities;

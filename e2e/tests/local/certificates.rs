@@ -145,3 +145,48 @@ fn a_company_ca_signs_the_certificates_and_is_replaced() {
     let _ = cluster.home().run(&["certificates", "rotate-ca", "--finish"]).done();
     assert!(sees(&cluster, &next) && !sees(&cluster, &root));
 }
+
+#[test]
+fn a_requested_ca_and_a_certificate_without_a_chain_are_checked_and_served() {
+    let home = Home::new();
+    let folder = home.folder().display().to_string();
+    let files =
+        |name: &str| format!("{{certificate: {folder}/{name}.crt, key: {folder}/{name}.key}}");
+    let document = format!(
+        "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\nspec:\n  \
+         servers: {{replicas: 1}}\n  dns: {{zone: example.test}}\n  \
+         certificates: {{servers: {{existingCa: {}}}, public: {{existing: {{files: {}}}}}}}\n",
+        files("team"),
+        files("tls"),
+    );
+    let _ = home.write("vaultyard.yaml", &document);
+    let issue = "set -e; vaultyard certificates csr > team.crt
+        new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365'
+        $new -keyout root.key -out root.crt -subj /DC=test/DC=example/CN=root
+        $new -keyout tls.key -out tls.crt -subj /CN=vault -CA root.crt -CAkey root.key \
+          -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:vault.example.test
+        chmod 644 tls.key";
+    let _ = home.shell(issue).done();
+    let refused = home.run(&["check", "--address", "auto"]);
+    assert_eq!(refused.code, Some(2), "{refused:#?}");
+    for words in
+        ["team.crt: the file is a certificate signing request", "tls.key is world-readable"]
+    {
+        assert!(refused.stderr.contains(words), "{refused:#?}");
+    }
+
+    let sign = "set -e; chmod 600 tls.key; mv team.crt team.csr
+        openssl x509 -req -in team.csr -CA root.crt -CAkey root.key -copy_extensions copy -days 365 -out team.crt
+        rm root.key; vaultyard check --address auto";
+    let _ = home.shell(sign).done();
+    let mut cluster = Cluster::from_parts(home, &[]);
+    cluster
+        .wait_for("served", |_, it| it.is_ready() && it.holds("PublicCertificate") == Some(true));
+    let address = cluster.home().address();
+    let connect = format!(
+        "set -e; curl -sS --cacert root.crt https://{address}:8200/-/ready
+         curl -sS --cacert root.crt --resolve vault.example.test:8200:{address} https://vault.example.test:8200/-/ready
+         vaultyard login"
+    );
+    let _ = cluster.home().shell(&connect).done();
+}

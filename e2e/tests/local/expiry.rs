@@ -27,6 +27,9 @@ fn a_supplied_ca_and_certificate_that_expire_in_two_days_are_reported() {
     let checked = home.run(&["check", "--production"]).stdout;
     assert!(checked.contains("existingCa") && checked.contains("public"), "{checked}");
 
+    let checked = home.run(&["check", "--address", "auto"]).done();
+    assert!(checked.contains("expires at"), "{checked}");
+
     let mut cluster = Cluster::from_parts(home, &[]);
     cluster.wait_for("warned", |_, status| status.holds("CertificatesValid") == Some(false));
     let home = cluster.home();

@@ -7,12 +7,11 @@ use tokio::time::{Instant, sleep};
 use vaultyard_certificates::tls::client_config;
 use vaultyard_controllers::trust;
 use vaultyard_model::access::{SERVICE_ACCOUNT_MOUNT, ServiceIdentity};
-use vaultyard_model::address::Host;
 use vaultyard_model::cluster::CaBundle;
 use vaultyard_model::port::server::CallError;
-use vaultyard_model::{Address, Cluster, DnsName};
+use vaultyard_model::{Address, Cluster};
 use vaultyard_render::kubernetes::Names;
-use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
+use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::identities;
 use vaultyard_target_kubernetes::error::Refused;
 use vaultyard_target_kubernetes::{ApiError, Reason, token_request};
@@ -70,10 +69,11 @@ pub async fn as_administrator<T>(
     let token = token.map_err(|error| may_not(error, names))?.token;
     let root = trust::read(api, names).await?;
     let tls = client_config(root.as_bytes(), None, &["http/1.1"]).map_err(failed)?;
-    let name = Host::Name(DnsName::new(&names.service_host()).map_err(bad_input)?);
     let forward = Forward::open((found.api.clone(), found.names.clone())).await?;
     let address = Address::from(forward.address());
-    let client = identities::client(address, identities::tls_name(&name)?, &tls);
+    // A host name could select the public certificate, which the cluster's CA has not issued. An address cannot.
+    let name = identities::tls_name(&address.host)?;
+    let client = identities::client(address, name, &tls);
     let role = ServiceIdentity::Administrator.as_str();
     let done = async {
         let login = client.log_in_as_service_account(SERVICE_ACCOUNT_MOUNT, role, &token, DEADLINE);

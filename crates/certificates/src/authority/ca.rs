@@ -12,8 +12,9 @@ use zeroize::Zeroizing;
 
 use super::{AuthorityError, Issued};
 use crate::inspect::{self, Certificate, InspectError};
-use crate::sign::{self, Validity};
+use crate::sign::{self, Signer, Validity};
 use crate::store::{Access, Location, PemStore, certificate_name, key_name};
+use crate::supplied;
 use crate::wanted::{Usage, Wanted};
 
 /// The PEM footer of a certificate.
@@ -25,7 +26,11 @@ pub(super) struct Ca {
     pub(super) der: CertificateDer<'static>,
     /// This CA's certificate only.
     pub(super) pem: String,
-    pub(super) issuer: rcgen::Issuer<'static, KeyPair>,
+    /// The issuers above a user-provided root, as far as this CA's file has them.
+    pub(super) above: Vec<CertificateDer<'static>>,
+    /// The certificates that follow a leaf of this CA, in PEM.
+    pub(super) chain: String,
+    pub(super) issuer: Signer,
 }
 
 /// A CA's name in the store, and the parameters for creating it if it is missing.
@@ -92,12 +97,21 @@ impl Plan<'_> {
         let validity = Validity::new(now, self.lifetime, end);
         let serial = sign::serial(random).map_err(AuthorityError::Crypto)?;
         let params = sign::authority(&self.common_name, self.below, self.usage, validity, serial);
-        let signed = match self.parent {
-            Some(parent) => params.signed_by(key, &parent.issuer),
-            None => params.self_signed(key),
+        let pem = match self.parent {
+            // The root's file is rewritten to hold only what is trusted, so the server CA's stores the issuers.
+            Some(parent) if self.usage == Some(Usage::Server) => {
+                parent.issuer.sign(&params, key).map(|pem| pem + &sent(&parent.above))
+            }
+            Some(parent) => parent.issuer.sign(&params, key),
+            None => params.self_signed(key).map(|certificate| certificate.pem()),
         };
-        Ok(signed.map_err(crypto)?.pem())
+        pem.map_err(crypto)
     }
+}
+
+/// Returns the issuers that a server sends, in PEM. Clients must already have the root.
+pub(super) fn sent(issuers: &[CertificateDer<'static>]) -> String {
+    supplied::encode(issuers.iter().filter(|der| !inspect::is_self_issued(der)))
 }
 
 fn make_key(store: &mut dyn PemStore, name: &str) -> Result<KeyPair, AuthorityError> {
@@ -130,19 +144,22 @@ impl CaFiles {
             let Self { key, certificate, .. } = self;
             return Err(AuthorityError::KeyMismatch { key, certificate });
         }
-        let is_root = certificate.issuer == certificate.subject;
-        let signer = parent.map_or(&der, |parent| &parent.der);
+        let root = parent.map_or(&der, |parent| &parent.der);
         // The top CA may be a user-provided intermediate whose root is not available.
-        let is_given = parent.is_none() && !is_root;
-        if !is_given && !inspect::signed_by(&der, signer).map_err(damaged_certificate)? {
+        let is_given = der == *root && certificate.issuer != certificate.subject;
+        if !is_given && !inspect::signed_by(&der, root).map_err(damaged_certificate)? {
             let Self { certificate: file, root, .. } = self;
             return Err(AuthorityError::ForeignIssuer { file, root });
         }
-        let issuer = rcgen::Issuer::from_ca_cert_der(&der, key)
-            .map_err(|error| damaged(&self.certificate, error))?;
-        // Other trusted roots follow this one in the file.
+        let issuer = Signer::new(&der, key).map_err(damaged_certificate)?;
+        let all = supplied::certificates(pem.as_bytes()).unwrap_or_default();
+        let above = supplied::issuers(root, &all);
+        // Other trusted roots, or issuers, follow this certificate in the file.
         let pem = first_of(&pem).to_owned();
-        Ok(Ca { certificate, der, pem, issuer })
+        // A client that trusts only an issuer of a user-provided root needs that root in the chain.
+        let between = if der == *root { &[] } else { std::slice::from_ref(root) };
+        let chain = format!("{pem}{}{}", sent(between), sent(&above));
+        Ok(Ca { certificate, der, pem, above, chain, issuer })
     }
 }
 
@@ -163,29 +180,44 @@ fn crypto(error: rcgen::Error) -> AuthorityError {
 }
 
 impl Ca {
-    /// Issues a leaf with a new key, appending `above` to its chain. The caller checks the CA's validity period.
+    /// Returns whether the path length constraints of this root and its issuers allow a CA below it.
+    pub(super) fn allows_intermediate(&self) -> bool {
+        let mut path = std::iter::once(&self.der).chain(&self.above).zip(1..);
+        path.all(|(der, below)| inspect::allows_below(der, below))
+    }
+
+    /// Stores this CA and its issuers under another name as well.
+    pub(super) fn copy_to(
+        &self,
+        store: &mut dyn PemStore,
+        name: &str,
+    ) -> Result<(), AuthorityError> {
+        let key = Zeroizing::new(self.issuer.key().serialize_pem());
+        store.write(&key_name(name), key.as_bytes(), Access::Private)?;
+        Ok(store.write(&certificate_name(name), self.chain.as_bytes(), Access::Public)?)
+    }
+
+    /// Issues a leaf with a new key. The caller checks the CA's validity period.
     pub(super) fn issue(
         &self,
         wanted: &Wanted,
-        above: &str,
         random: &dyn Random,
         now: Timestamp,
     ) -> Result<Issued, String> {
         let validity = Validity::new(now, wanted.lifetime, self.certificate.not_after);
         let serial = sign::serial(random)?;
-        self.sign((wanted, above), validity, serial).map_err(|error| error.to_string())
+        self.sign(wanted, validity, serial).map_err(|error| error.to_string())
     }
 
     fn sign(
         &self,
-        (wanted, above): (&Wanted, &str),
+        wanted: &Wanted,
         validity: Validity,
         serial: rcgen::SerialNumber,
     ) -> Result<Issued, rcgen::Error> {
         let params = sign::leaf(wanted, validity, serial)?;
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
-        let leaf = params.signed_by(&key, &self.issuer)?;
-        let chain = format!("{}{}{above}", leaf.pem(), self.pem);
+        let chain = self.issuer.sign(&params, &key)? + &self.chain;
         Ok(Issued { chain, key: Secret::from(key.serialize_pem()) })
     }
 }

@@ -88,12 +88,10 @@ fn copy(store: &mut dyn PemStore, from: &str, to: &str) -> Result<(), AuthorityE
     if let (Some(key), Some(pem)) =
         (store.read(&key_name(from))?, store.read(&certificate_name(from))?)
     {
-        // `root.crt` also holds the other trusted root.
         let pem = String::from_utf8_lossy(&pem);
-        store.write_pair(
-            (&key_name(to), &key),
-            (&certificate_name(to), first_of(&pem).as_bytes()),
-        )?;
+        // `root.crt` also holds the other trusted root, whereas `servers.crt` holds issuers that must stay.
+        let pem = if from.ends_with(ROOT) { first_of(&pem) } else { &pem };
+        store.write_pair((&key_name(to), &key), (&certificate_name(to), pem.as_bytes()))?;
     }
     Ok(())
 }

@@ -1,7 +1,6 @@
 //! Verifies issued certificates, and tests a CA before the cluster depends on it.
 
 use jiff::Timestamp;
-use rustls::{CertificateError, Error};
 use rustls_pki_types::CertificateDer;
 use vaultyard_model::chain;
 use vaultyard_model::port::clock::Random;
@@ -47,17 +46,15 @@ pub(super) fn issue(
             return Err(IssueError::NotValid { subject, not_before, not_after, now });
         }
     }
-    // A client that trusts only the issuer of a given root needs that root in the chain.
-    let is_given = root.certificate.issuer != root.certificate.subject;
     let common_name = || wanted.common_name.clone();
-    let issued = ca.issue(wanted, if is_given { &root.pem } else { "" }, random, now);
+    let issued = ca.issue(wanted, random, now);
     let issued = issued.map_err(|what| IssueError::Crypto { common_name: common_name(), what })?;
     let tried = Pair::from_pem(issued.chain.as_bytes(), issued.key.expose())
         .map_err(|error| chain(&error))
         .and_then(|pair| match wanted.usage {
             Usage::Client => trial::as_client(&pair, std::slice::from_ref(&ca.der), now)
                 .map_err(|error| error.to_string()),
-            Usage::Server => serves(pair, &root.der, above, wanted, now),
+            Usage::Server => serves(&pair, &root.der, above, wanted, now),
         });
     tried.map_err(|why| IssueError::Handshake { common_name: common_name(), why })?;
     Ok(issued)
@@ -65,7 +62,7 @@ pub(super) fn issue(
 
 /// Verifies a server certificate for each of its names, trusting in turn the root and each issuer above it.
 fn serves(
-    mut pair: Pair,
+    pair: &Pair,
     root: &CertificateDer<'static>,
     above: &[CertificateDer<'static>],
     wanted: &Wanted,
@@ -74,28 +71,9 @@ fn serves(
     let names: Vec<_> = wanted.sans().iter().map(ToString::to_string).collect();
     for anchor in std::iter::once(root).chain(above) {
         for name in &names {
-            match trial::as_server(&pair, std::slice::from_ref(anchor), name, now) {
-                Ok(()) => {}
-                // The file of the root may also hold certificates that are not its issuers.
-                Err(Error::InvalidCertificate(CertificateError::UnknownIssuer))
-                    if anchor != root => {}
-                Err(error) => return Err(explain(&error, &names)),
-            }
+            trial::as_server(pair, std::slice::from_ref(anchor), name, now)
+                .map_err(|error| trial::explain(&error, &names))?;
         }
-        pair.chain.push(anchor.clone());
     }
     Ok(())
-}
-
-fn explain(error: &Error, names: &[String]) -> String {
-    let error = error.to_string();
-    // rustls has no variant for the first, and prints all its algorithm ids for the second.
-    if error.contains("NameConstraintViolation") {
-        format!("the name constraints of the CA must permit all of {}", names.join(", "))
-    } else if error.contains("UnsupportedSignatureAlgorithm") {
-        "the CA's chain uses a signature algorithm that TLS clients reject, such as SHA-1"
-            .to_owned()
-    } else {
-        error
-    }
 }

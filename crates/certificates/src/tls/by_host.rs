@@ -10,8 +10,8 @@ use rustls_pki_types::ServerName;
 use vaultyard_model::DnsName;
 
 use super::{Pair, Swappable, TlsError};
-use crate::inspect::Certificate;
-use crate::trial;
+use crate::inspect::{self, Certificate};
+use crate::supplied::{Chain, encode};
 
 /// The two certificates of one server.
 #[derive(Debug)]
@@ -24,7 +24,7 @@ pub struct ByHost {
 #[derive(Debug)]
 struct Public {
     certified: Arc<CertifiedKey>,
-    /// The expiry of the verified certificate, or `None` if its test handshake failed.
+    /// The expiry of the verified certificate, or `None` if its verification failed.
     works_until: Option<Timestamp>,
 }
 
@@ -36,21 +36,29 @@ impl ByHost {
 
     /// Serves this certificate for the host name from now on.
     ///
-    /// A certificate that works is replaced only by one that passes a handshake. Without one, a
-    /// chain that cannot be verified is served too, because clients may know its issuer.
+    /// A certificate that works is replaced only by one that can be verified. Without one, a
+    /// chain that cannot be verified is served too, because clients may know its issuer. A certificate
+    /// without a chain inherits that of the previous one, if they have the same issuer.
     ///
     /// # Errors
     /// Returns [`TlsError`] if clients would reject the certificate. The previous one stays in use.
     pub fn show(&self, pair: &Pair, now: Timestamp) -> Result<(), TlsError> {
-        let certified = Arc::new(pair.certified()?);
+        let mut certified = pair.certified()?;
         let until = valid_until(pair, now)?;
         self.check_name(pair).map_err(TlsError::Refused)?;
-        let issuers = pair.chain.get(1..).filter(|rest| !rest.is_empty()).unwrap_or(&pair.chain);
-        let tried = trial::as_server(pair, issuers, self.host.as_str(), now);
+        let tried = Chain::parse(encode(&pair.chain).as_bytes());
+        let tried = tried.and_then(|chain| chain.verify(&self.host, now));
         let mut public = self.public.write().unwrap_or_else(PoisonError::into_inner);
         let former_works = public.as_ref().is_some_and(|it| it.works_until > Some(now));
+        if let ([leaf], Some(former)) = (pair.chain.as_slice(), &*public)
+            && let [_, issuers @ ..] = former.certified.cert.as_slice()
+            && issuers.first().is_some_and(|issuer| inspect::issued_by(leaf, issuer))
+        {
+            certified.cert.extend_from_slice(issuers);
+        }
+        let certified = Arc::new(certified);
         match tried {
-            Err(error) if former_works => return Err(TlsError::Refused(error)),
+            Err(defect) if former_works => return Err(TlsError::Chain(defect)),
             tried => *public = Some(Public { certified, works_until: tried.ok().map(|()| until) }),
         }
         Ok(())

@@ -4,9 +4,12 @@
 #![allow(clippy::unwrap_used)]
 
 mod authority;
+mod given;
 mod handshake;
 mod leaf;
 mod leaves;
+mod openssl;
 mod rotation;
 mod scene;
 mod store;
+mod supplied;

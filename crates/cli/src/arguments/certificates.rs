@@ -1,6 +1,9 @@
 //! The arguments of `vaultyard certificates`.
 
+use std::path::PathBuf;
+
 use clap::{Args, Subcommand};
+use vaultyard_certificates::request::Subject;
 
 use super::Output;
 
@@ -14,9 +17,33 @@ pub(crate) struct Certificates {
     pub(crate) command: Option<CertificatesCommand>,
 }
 
+/// Arguments of `certificates csr`.
+#[derive(Args)]
+pub(crate) struct Csr {
+    /// The cluster document [default: ./vaultyard.yaml, else a local cluster's last document, else the built-in one]
+    #[arg(long, short, value_name = "FILE")]
+    pub(crate) file: Option<PathBuf>,
+    /// The CA's private key, which is created if it does not exist [default: the key of `existingCa`, else
+    /// ./CLUSTER-ca.key]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: Option<PathBuf>,
+    /// The CA's subject, with the attributes C, ST, L, O, OU, CN, DC and emailAddress [default: /O=Vaultyard/CN=CLUSTER CA]
+    #[arg(long, value_name = "SUBJECT")]
+    pub(crate) subject: Option<Subject>,
+}
+
 /// Subcommands of `certificates`.
 #[derive(Subcommand)]
 pub(crate) enum CertificatesCommand {
+    /// Print a certificate signing request, so that your company's CA can sign the cluster's CA
+    #[command(after_help = "\
+Creates a private key, unless its file exists, and prints a request for a subordinate CA certificate. Have your CA sign it, and \
+declare the certificate and the key in spec.certificates.servers.existingCa. The company's own key is never needed.
+
+Examples:
+  vaultyard certificates csr > vault-ca.csr
+  vaultyard certificates csr --key next.key --subject '/DC=com/DC=example/CN=Vault CA' > next.csr")]
+    Csr(Csr),
     /// Rotate the private CA without failing any request
     #[command(after_help = "\
 The first run creates a new CA, verifies it with a TLS handshake for every host name, and trusts it in addition to the old one. \

@@ -1,5 +1,6 @@
 //! `vaultyard certificates`
 
+pub(super) mod csr;
 mod kubernetes;
 pub(super) mod rotation;
 

@@ -1,5 +1,6 @@
 //! `vaultyard check`
 
+mod files;
 pub(crate) mod kubernetes;
 pub(super) mod local;
 pub(super) mod production;

@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use vaultyard_certificates::Certificate;
 use vaultyard_certificates::acme::Memory;
 use vaultyard_certificates::authority::Issued;
+use vaultyard_certificates::supplied::{Chain, SuppliedFile};
 use vaultyard_model::cluster::{Acme, Challenge};
 use vaultyard_model::{Cluster, Secret};
 use vaultyard_render::kubernetes::labels::labels;
@@ -131,11 +132,18 @@ impl PublicStore for KubernetesStore {
     }
 }
 
-/// A certificate in an externally managed Secret. Its private key is never used here.
+/// A certificate in an externally managed Secret. Its private key is read only to explain a failure.
 pub(super) struct ExistingSecret {
     pub(super) api: Api,
     pub(super) object: Reference,
     pub(super) load_balancer: Arc<LoadBalancer>,
+}
+
+impl ExistingSecret {
+    async fn entry(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
+        let value = self.api.secret_value(&self.object, name).await;
+        Ok(value.map_err(|error| error.to_string())?.map(|it| Zeroizing::new(it.expose().to_vec())))
+    }
 }
 
 #[async_trait]
@@ -144,12 +152,16 @@ impl Existing for ExistingSecret {
         self.object.to_string()
     }
 
-    async fn chain(&self) -> Result<Option<String>, String> {
-        let all = self.api.certificates(&self.object).await.map_err(|error| error.to_string())?;
-        Ok(all.and_then(|mut all| all.remove(CHAIN)))
+    async fn chain(&self) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
+        self.entry(CHAIN).await
     }
 
-    async fn shown(&self, chain: &str, certificate: &Certificate) -> Result<(), String> {
-        self.load_balancer.serves(chain, certificate).await
+    async fn shown(&self, chain: &Chain) -> Result<(), String> {
+        let Err(why) = self.load_balancer.serves(&chain.pem(), &chain.leaf).await else {
+            return Ok(());
+        };
+        let content = self.entry(KEY).await?.unwrap_or_default();
+        let key = SuppliedFile { name: format!("{KEY} of {}", self.object), content };
+        Err(key.pair(chain).err().map_or(why, |error| error.to_string()))
     }
 }

@@ -171,7 +171,9 @@ impl TransitEncryption {
 }
 
 fn authorities(path: &Path) -> Result<RootCertStore, TransitError> {
-    let pem = read(path)?;
+    let mut pem = read(path)?;
+    // PEM is ASCII, so this removes byte order marks and converts UTF-16.
+    pem.retain(|byte| byte.is_ascii() && *byte != 0);
     let none = || TransitError::NoCertificate { path: path.to_path_buf() };
     let mut roots = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(&pem) {

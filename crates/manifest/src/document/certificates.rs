@@ -30,8 +30,8 @@ pub(crate) struct Certificates {
 pub(crate) struct OwnIssuer {
     /// The cluster's own certificate authority.
     pub(crate) private_ca: PrivateCa,
-    /// An existing CA that signs the cluster's own CA. It must be allowed to sign other CAs. Its files are read when
-    /// the cluster is created and by `vaultyard certificates rotate-ca`.
+    /// A CA that issues the cluster's certificates; `vaultyard certificates csr` requests one from your company's CA.
+    /// It takes effect when the cluster is created and with `vaultyard certificates rotate-ca`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "a root CA that Vaultyard generates"))]
     pub(crate) existing_ca: Option<CertificateFiles>,
@@ -73,10 +73,10 @@ pub(crate) struct Existing {
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct CertificateFiles {
-    /// A file with the certificate, followed by its issuer chain (PEM).
+    /// A file with the certificate and its issuers, in any order (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/tls.crt"))]
     pub(crate) certificate: FormattedString<PathBuf>,
-    /// A file with the private key (PEM).
+    /// A file with the unencrypted private key (PEM).
     #[schemars(extend("x-vaultyard-stand-in" = "/tls.key"))]
     pub(crate) key: FormattedString<PathBuf>,
 }

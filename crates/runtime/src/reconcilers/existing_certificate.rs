@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use jiff::Timestamp;
-use vaultyard_certificates::Certificate;
-use vaultyard_certificates::inspect::San;
+use vaultyard_certificates::supplied::{Chain, Defect};
 use vaultyard_model::DnsName;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
+use zeroize::Zeroizing;
 
 /// The poll interval. Renewals happen weeks before expiry.
 const IDLE_INTERVAL: Duration = Duration::from_secs(10);
@@ -21,17 +21,17 @@ pub trait Existing: Send + Sync {
     /// Describes the source for messages.
     fn describe(&self) -> String;
 
-    /// Returns the current certificate chain as PEM.
+    /// Returns the content of the certificate's file, if it exists.
     ///
     /// # Errors
     /// Fails if the certificate cannot be read.
-    async fn chain(&self) -> Result<Option<String>, String>;
+    async fn chain(&self) -> Result<Option<Zeroizing<Vec<u8>>>, String>;
 
     /// Installs the certificate and checks that it is served.
     ///
     /// # Errors
     /// Fails if the certificate is not served, with the address and what it serves instead.
-    async fn shown(&self, chain: &str, certificate: &Certificate) -> Result<(), String>;
+    async fn shown(&self, chain: &Chain) -> Result<(), String>;
 }
 
 /// The reconciler for an externally managed certificate.
@@ -64,42 +64,20 @@ impl ExistingCertificate {
         let stuck = |why: String| Waiting { reason: format!("{place}: {why}"), stuck: true };
         let chain = self.of.chain().await.map_err(stuck)?;
         let chain = chain.ok_or_else(|| stuck("there is no certificate yet".to_owned()))?;
-        let certificate = Certificate::from_pem(chain.as_bytes());
-        let certificate = certificate.map_err(|error| stuck(error.to_string()))?;
-        if !is_for(&certificate, &self.host) {
-            let names: Vec<_> = certificate.sans.iter().map(ToString::to_string).collect();
-            return Err(stuck(format!(
-                "the certificate is for {}, not for {}",
-                names.join(", "),
-                self.host
-            )));
-        }
-        if certificate.not_after <= now {
-            return Err(stuck(format!(
-                "the certificate expired at {}; renew it",
-                certificate.not_after
-            )));
-        }
-        if now < certificate.not_before {
-            let reason = format!(
-                "{place}: the certificate is not valid before {}, and will be served from then on",
-                certificate.not_before
-            );
-            return Err(Waiting { reason, stuck: false });
-        }
-        let shown = self.of.shown(&chain, &certificate).await;
-        shown.map_err(|reason| Waiting { reason, stuck: false })?;
-        self.served =
-            Some(format!("{}, valid until {}", certificate.issuer, certificate.not_after));
+        let chain = Chain::parse(&chain).map_err(|defect| stuck(defect.to_string()))?;
+        chain.verify_leaf(&self.host, now).map_err(|defect| match defect {
+            Defect::NotYetValid(_) => Waiting {
+                stuck: false,
+                ..stuck(format!("{defect}, and will be served from then on"))
+            },
+            _ => stuck(defect.to_string()),
+        })?;
+        let shown = self.of.shown(&chain).await;
+        shown.map_err(|reason| match chain.verify(&self.host, now) {
+            Ok(()) => Waiting { reason, stuck: false },
+            Err(defect) => stuck(defect.to_string()),
+        })?;
+        self.served = Some(format!("{}, valid until {}", chain.leaf.issuer, chain.leaf.not_after));
         Ok(())
     }
-}
-
-/// Returns whether the certificate covers `host`, exactly or with a wildcard for the first label.
-fn is_for(certificate: &Certificate, host: &DnsName) -> bool {
-    let wildcard = host.as_str().split_once('.').map(|(_, rest)| format!("*.{rest}"));
-    certificate.sans.iter().any(|san| match san {
-        San::Dns(name) => *name == host.as_str() || Some(name) == wildcard.as_ref(),
-        San::Address(_) | San::Other(_) => false,
-    })
 }

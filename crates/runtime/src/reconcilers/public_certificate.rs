@@ -12,14 +12,17 @@ use vaultyard_certificates::acme::pace::{self, hold};
 use vaultyard_certificates::acme::{Acme, CertificateOrder, Failed, Memory, Record};
 use vaultyard_certificates::authority::Issued;
 use vaultyard_certificates::inspect::San;
+use vaultyard_certificates::supplied::Chain;
 use vaultyard_certificates::tls;
 use vaultyard_model::cluster::Challenge;
 use vaultyard_model::port::challenge::Challenges;
+use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::{DnsName, chain};
 
 use super::After;
 use super::served_certificate::{self, Shown};
+use crate::system::SystemClock;
 
 /// The poll interval while healthy.
 const IDLE_INTERVAL: Duration = Duration::from_secs(30);
@@ -62,8 +65,8 @@ pub trait PublicStore: Memory {
     async fn shown(&self, issued: &Issued, certificate: &Certificate) -> Result<(), String>;
 }
 
-/// Checks that `address` serves this certificate for `host`. It is verified only against its own issuer: public trust
-/// is for clients to decide.
+/// Checks that `address` serves this certificate for `host`. It is verified only against its own issuer, if `pem` has
+/// it: public trust is for clients to decide.
 ///
 /// # Errors
 /// Fails if the handshake fails or presents a different certificate.
@@ -73,12 +76,14 @@ pub async fn is_shown(
     pem: &str,
     certificate: &Certificate,
 ) -> Result<(), String> {
-    let all = tls::certificates(pem.as_bytes()).map_err(|error| chain(&error))?;
-    let issuers = all.get(1..).filter(|rest| !rest.is_empty()).unwrap_or(&all);
-    let trust = tls::trusting(issuers).map_err(|error| chain(&error))?;
+    let verified = Chain::parse(pem.as_bytes()).and_then(|it| it.verify(host, SystemClock.now()));
+    verified.map_err(|defect| defect.to_string())?;
+    // The chain may have no issuer to trust. The handshake still proves that the server has the certificate's key.
+    let trust = tls::unverified_client_config().map_err(|error| chain(&error))?;
     let name = TlsName::try_from(host.as_str().to_owned()).map_err(|error| error.to_string())?;
     match served_certificate::look(address, name, &certificate.serial, &trust).await {
-        Shown::Fresh(_) => Ok(()),
+        Shown::Fresh(shown) if shown == *certificate => Ok(()),
+        Shown::Fresh(_) => Err(format!("{host} at {address}: it serves another certificate")),
         Shown::Stale(_, why) | Shown::Nobody(why) => Err(format!("{host} at {address}: {why}")),
     }
 }

@@ -40,6 +40,7 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
     let findings = findings::evaluate(&plan, &facts);
     output::data(display::summary(&plan, &facts, &findings).trim_end())?;
     refuse(&Names::for_cluster(cluster), &findings)?;
+    super::files::kubernetes(&api, cluster, facts.servers_exist).await?;
     removed_plugins::refuse(&api, cluster).await?;
     let progress = output::progress(common.quiet);
     let checked = plugins::check(&api, cluster, &progress).await;

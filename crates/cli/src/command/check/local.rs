@@ -80,6 +80,7 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
     for plugin in &document.cluster.servers.plugins {
         output::data(format!("plugin      {plugin} has the declared checksum"))?;
     }
+    super::files::local(&document.cluster, kept.is_some())?;
     if kept.is_none() {
         local::certificates::refuse_unusable_ca(&document.cluster, &layout, SystemClock.now())?;
     }

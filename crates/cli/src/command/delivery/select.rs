@@ -12,7 +12,9 @@ use vaultyard_runtime::system;
 use super::{deliver, known, with_context};
 use crate::arguments::images::ImageCommand;
 use crate::arguments::settings::SettingsCommand;
-use crate::arguments::{Command, Common, Images, Keys, Snapshot, Target, Up};
+use crate::arguments::{
+    Certificates, CertificatesCommand, Command, Common, Images, Keys, Snapshot, Target, Up,
+};
 
 /// Replaces the environment in `common` with its location, and gives the command the merged document and the images.
 pub(crate) async fn environment(
@@ -47,6 +49,10 @@ pub(crate) async fn environment(
         Command::Plan(_)
             | Command::Apply(_)
             | Command::Check(_)
+            | Command::Certificates(Certificates {
+                command: Some(CertificatesCommand::Csr(_)),
+                ..
+            })
             | Command::Render(_)
             | Command::Settings(
                 SettingsCommand::Check(_)
@@ -54,8 +60,15 @@ pub(crate) async fn environment(
                     | SettingsCommand::Apply { .. }
             )
     );
-    let is_offline =
-        matches!(command, Command::Render(_) | Command::Settings(SettingsCommand::Check(_)));
+    let is_offline = matches!(
+        command,
+        Command::Render(_)
+            | Command::Settings(SettingsCommand::Check(_))
+            | Command::Certificates(Certificates {
+                command: Some(CertificatesCommand::Csr(_)),
+                ..
+            })
+    );
     // The settings of a running release are not those in the files.
     if let Command::Up(up) = command {
         up.without_settings |= up.document.file.is_none();
@@ -121,6 +134,10 @@ fn inputs(command: &mut Command) -> (Option<&mut Option<PathBuf>>, Option<&mut I
     match command {
         Command::Up(up) => (Some(&mut up.document.file), Some(&mut up.images)),
         Command::Check(check) => (Some(&mut check.document.file), None),
+        Command::Certificates(Certificates {
+            command: Some(CertificatesCommand::Csr(csr)),
+            ..
+        }) => (Some(&mut csr.file), None),
         Command::Plan(plan) => (Some(&mut plan.file), Some(&mut plan.images)),
         Command::Apply(apply) if apply.plan.is_none() => {
             (Some(&mut apply.file), Some(&mut apply.images))

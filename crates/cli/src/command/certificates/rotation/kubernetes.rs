@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use vaultyard_api::trust::{TRUST, Trust};
-use vaultyard_certificates::Entries;
 use vaultyard_certificates::authority::rotation::{self, Asked, Rotation};
+use vaultyard_certificates::{Certificate, Entries};
 use vaultyard_controllers::certificates::refusal_in;
 use vaultyard_controllers::declared::{AUTHORITY, MANAGER};
 use vaultyard_controllers::trust;
-use vaultyard_controllers::trusted::prints;
 use vaultyard_render::kubernetes::controllers::CERTIFICATES;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_target_kubernetes::Reference;
@@ -63,7 +62,9 @@ impl Replacing for ClusterHandle {
     async fn lacks(&self, now: Rotation) -> Result<Option<String>, Failure> {
         let all = authorities(self).await?;
         let of = |names: &[&str]| -> BTreeSet<String> {
-            names.iter().filter_map(|name| all.get(*name)).flat_map(|pem| prints(pem)).collect()
+            // A CA's issuers may follow it in its entry.
+            let own = |name: &&str| Certificate::from_pem(all.get(*name)?.as_bytes()).ok();
+            names.iter().filter_map(own).map(|ca| ca.fingerprint).collect()
         };
         // Proxies do not request client certificates.
         let (roots, every) = (of(&["next-root.crt"]), of(&["next-root.crt", "next-clients.crt"]));
