@@ -49,10 +49,12 @@ pub async fn until_published(
             .hint("Vaultyard keeps trying; run `vaultyard status` to see the conditions")
     })?;
     if wanted(&&PUBLIC_CERTIFICATE) {
-        progress.done(format!("the certificate for {host} is served"));
+        progress.done(format!("the certificate for {} is served", cluster.dns.listed_hosts()));
     }
     if wanted(&&NAMES) {
-        progress.done(format!("{host} is published at {}", cluster.dns.provider));
+        for host in cluster.dns.hosts() {
+            progress.done(format!("{host} is published at {}", cluster.dns.provider));
+        }
     }
     if wanted(&&REACHABILITY) {
         let limits = WaitLimits { total: limits.reachable, ..limits };

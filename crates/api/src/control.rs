@@ -32,6 +32,9 @@ pub const PROGRAM: &str = "/v1/program";
 /// trust the right CAs.
 pub const AUTHORITY: &str = "/v1/authority";
 
+/// The endpoint that requests a new ACME certificate. The body is the time of the request (RFC 3339).
+pub const RENEWAL: &str = "/v1/renewal";
+
 /// The endpoint that performs a [`Repair`].
 pub const REPAIR: &str = "/v1/repair";
 

@@ -18,8 +18,8 @@ mod storage;
 pub mod trust;
 
 pub use control::{
-    AUTHORITY, Answered, CHANGE, ChangedServers, PROGRAM, Program, Published, REPAIR, Record,
-    Refusal, Repair, WAITS, WITHOUT_SNAPSHOT, Waits,
+    AUTHORITY, Answered, CHANGE, ChangedServers, PROGRAM, Program, Published, RENEWAL, REPAIR,
+    Record, Refusal, Repair, WAITS, WITHOUT_SNAPSHOT, Waits,
 };
 pub use dns::{DnsPlan, DnsRecord, OwnershipRecord, WithheldRecord};
 pub use images::{ListedAdvisories, MirroredImage};

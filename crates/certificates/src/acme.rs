@@ -3,29 +3,35 @@
 //! An order is one pass from account to certificate. A [`Memory`] persists the account, past orders, and the challenge
 //! responses that may still be in a zone. [`pace`] decides whether and when to order, without I/O.
 
+mod account;
+mod key;
 mod order;
 pub mod pace;
 mod record;
 mod renewal_info;
+mod terms;
 mod transport;
 
 use std::time::Duration;
 
 use async_trait::async_trait;
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use instant_acme::{Account, AccountCredentials, ExternalAccountKey, NewAccount};
+use jiff::Timestamp;
+use vaultyard_model::cluster::KeyType;
 use vaultyard_model::{DnsName, Secret, chain};
 use zeroize::Zeroizing;
 
+pub use self::key::key_type;
 pub use self::record::{Outcome, Record};
-pub use self::renewal_info::Suggested;
+pub use self::renewal_info::{NoSuggestion, Suggested};
+use self::terms::Holder;
+pub use self::terms::{Change, Terms};
 use self::transport::Transport;
 
 /// A client for one ACME server.
 pub struct Acme {
     directory: String,
-    contact: Option<String>,
+    holder: Holder,
+    key_type: Option<KeyType>,
     profile: Option<String>,
     preferred_chain: Option<String>,
     external_account: Option<(String, Secret)>,
@@ -41,6 +47,8 @@ pub struct Client {
     pub profile: Option<String>,
     /// The common name of the preferred root, if the server offers several chains.
     pub preferred_chain: Option<String>,
+    /// The type of the certificate's key, if it is specified.
+    pub key_type: Option<KeyType>,
     /// The key id and key (base64url) for external account binding.
     pub external_account: Option<(String, Secret)>,
     /// CA certificates (PEM) to trust for the ACME server, in addition to the system's.
@@ -55,6 +63,8 @@ pub struct CertificateOrder<'a> {
     /// The chain (PEM) of the certificate being replaced. A server that supports this exempts the order from its rate
     /// limits.
     pub replaces: Option<&'a str>,
+    /// The time of the last request for a renewal.
+    pub renewal: Option<Timestamp>,
 }
 
 /// Persistent storage for the ACME record, which is as sensitive as a private key.
@@ -113,10 +123,12 @@ impl Acme {
     /// # Errors
     /// Returns [`AcmeError`] if TLS cannot be set up.
     pub fn new(directory: &str, client: Client) -> Result<Self, AcmeError> {
-        let Client { email, profile, preferred_chain, external_account, authorities } = client;
+        let Client { email, profile, preferred_chain, key_type, external_account, authorities } =
+            client;
         Ok(Self {
             directory: directory.to_owned(),
-            contact: email.map(|email| format!("mailto:{email}")),
+            holder: Holder { email, key_id: external_account.as_ref().map(|(id, _)| id.clone()) },
+            key_type,
             profile,
             preferred_chain,
             external_account,
@@ -124,37 +136,17 @@ impl Acme {
         })
     }
 
-    /// Returns the account. If there is none, creates it and saves it in the record.
-    async fn account(
-        &self,
-        record: &mut Record,
-        memory: &dyn Memory,
-    ) -> Result<Account, AcmeError> {
-        let http = || Box::new(self.transport.clone());
-        if let Some(kept) = record.account_at(&self.directory) {
-            let credentials: AccountCredentials =
-                serde_json::from_str(kept).map_err(AcmeError::own)?;
-            let account = Account::builder_with_http(http()).from_credentials(credentials).await;
-            return account.map_err(|error| self.failed(&error));
+    /// Returns the terms on which this client orders a certificate.
+    pub fn terms(&self, names: &[DnsName], renewal: Option<Timestamp>) -> Terms {
+        Terms {
+            directory: self.directory.clone(),
+            holder: self.holder.clone(),
+            names: names.iter().map(ToString::to_string).collect(),
+            key_type: self.key_type.map(|it| it.as_str().to_owned()),
+            profile: self.profile.clone(),
+            preferred_chain: self.preferred_chain.clone(),
+            renewal,
         }
-        let external = match &self.external_account {
-            Some((id, key)) => Some(external(id, key)?),
-            None => None,
-        };
-        let contact: Vec<&str> = self.contact.as_deref().into_iter().collect();
-        let wanted = NewAccount {
-            contact: &contact,
-            terms_of_service_agreed: true,
-            only_return_existing: false,
-        };
-        let made = Account::builder_with_http(http())
-            .create(&wanted, self.directory.clone(), external.as_ref())
-            .await;
-        let (account, credentials) = made.map_err(|error| self.failed(&error))?;
-        let credentials = serde_json::to_string(&credentials).map_err(AcmeError::own)?;
-        record.has_account_at(&self.directory, credentials);
-        record.keep(memory).await?;
-        Ok(account)
     }
 
     /// Classifies an `instant_acme` error.
@@ -182,14 +174,10 @@ impl Acme {
         let why = problem.detail.clone().unwrap_or_else(|| kind.to_owned());
         let details = problem.subproblems.iter().filter_map(|it| it.detail.as_deref());
         let why = [why.as_str()].into_iter().chain(details).collect::<Vec<_>>().join("; ");
-        AcmeError { of, why: format!("{} returned: {why} ({kind})", self.directory), retry_after }
+        let mut why = format!("{} returned: {why} ({kind})", self.directory);
+        if kind == "badCSR" {
+            why += "; if the CA requires another type of key, set spec.certificates.public.acme.keyType";
+        }
+        AcmeError { of, why, retry_after }
     }
-}
-
-fn external(id: &str, key: &Secret) -> Result<ExternalAccountKey, AcmeError> {
-    let text = key.expose_text().unwrap_or_default().trim().trim_end_matches('=');
-    let bytes = URL_SAFE_NO_PAD.decode(text).map(Zeroizing::new);
-    let bytes =
-        bytes.map_err(|_| AcmeError::own("the external account key is not valid base64url"))?;
-    Ok(ExternalAccountKey::new(id.to_owned(), &bytes))
 }

@@ -133,12 +133,11 @@ impl Wanted {
 /// Returns the names that can resolve to any server or the proxy. Omits names that are too long for DNS.
 fn shared_names(dns: &Dns) -> Vec<DnsName> {
     let names = [
-        Some(dns.host.clone()),
         dns.zone.child("active").ok(),
         dns.zone.child("standby").ok(),
         DnsName::new("localhost").ok(),
     ];
-    names.into_iter().flatten().collect()
+    dns.hosts().into_iter().chain(names.into_iter().flatten()).collect()
 }
 
 fn with_loopback(address: IpAddr) -> Vec<IpAddr> {
@@ -157,6 +156,7 @@ mod tests {
         Dns {
             zone: DnsName::new("vault.test").unwrap(),
             host: DnsName::new("vault.vault.test").unwrap(),
+            additional_hosts: Vec::new(),
             provider: DnsProvider::Embedded,
             policy: DnsPolicy::UpsertOnly,
             ownership: Ownership::default(),

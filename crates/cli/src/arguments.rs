@@ -248,7 +248,7 @@ On Kubernetes, the servers' volumes and the unseal keys are kept unless you pass
     /// Take, list, verify, restore, import or delete snapshots
     #[command(subcommand)]
     Snapshot(Snapshot),
-    /// List the certificates, or rotate the private CA
+    /// List or renew the certificates, or rotate the private CA
     Certificates(Certificates),
     /// List the DNS records, preview zone changes, or approve deletions
     Dns(Dns),

@@ -40,7 +40,9 @@ use vaultyard_runtime::failure::{Failure, Kind, cannot};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::stops::Stops;
 
-use crate::arguments::{Arguments, Certificates, Command, Common, Dns, DnsCommand, Target};
+use crate::arguments::{
+    Arguments, Certificates, CertificatesCommand, Command, Common, Dns, DnsCommand, Target,
+};
 
 /// Runs the parsed command.
 pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
@@ -113,10 +115,17 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Keys(keys), Kubernetes) => wait(keys::kubernetes::run(common, &keys)),
         (Command::Snapshot(snapshot), _) => wait(snapshot::run(common, &snapshot)),
         (Command::Certificates(Certificates { command: Some(command), .. }), target) => {
-            let goal = certificates::rotation::Goal::from(command);
-            match target {
-                Local => wait(certificates::rotation::local::run(common, goal)),
-                Kubernetes => wait(certificates::rotation::kubernetes::run(common, goal)),
+            match command {
+                CertificatesCommand::Renew { timeout } => {
+                    wait(certificates::renew::run(common, timeout))
+                }
+                CertificatesCommand::RotateCa { finish, abort } => {
+                    let goal = certificates::rotation::Goal::from_flags(finish, abort);
+                    match target {
+                        Local => wait(certificates::rotation::local::run(common, goal)),
+                        Kubernetes => wait(certificates::rotation::kubernetes::run(common, goal)),
+                    }
+                }
             }
         }
         (Command::Certificates(Certificates { output, .. }), Local) => {

@@ -91,7 +91,7 @@ pub async fn run() -> Result<(), Failure> {
     let probe_listener = probes::open().await?;
     let metrics = Metrics::register(counts);
     let ending = ending(&config);
-    let by_host = Arc::new(ByHost::new(cluster.dns.host.clone(), served.shown.clone()));
+    let by_host = Arc::new(ByHost::new(&cluster.dns, served.shown.clone()));
     let public = shows_public_certificate(&cluster).then(|| Public::new(by_host.clone()));
     let parts = Parts { listener, config, certificate: by_host, trust, metrics };
     let running = proxy::start(parts).await?;

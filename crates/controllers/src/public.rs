@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::select_all;
+use jiff::Timestamp;
 use serde_json::Value;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -64,6 +65,8 @@ pub(crate) struct PublicReconcilers {
     approved: watch::Sender<Option<String>>,
     /// Whether the cluster's deletion has been requested.
     leaves: watch::Sender<bool>,
+    /// When a new ACME certificate was last requested.
+    renewal: watch::Sender<Option<Timestamp>>,
     task: JoinSet<()>,
 }
 
@@ -72,6 +75,7 @@ pub(crate) struct PublicReconcilers {
 struct Channels {
     approved: watch::Receiver<Option<String>>,
     leaves: watch::Receiver<bool>,
+    renewal: watch::Receiver<Option<Timestamp>>,
     account: watch::Sender<Option<String>>,
     /// The id of the cluster instance.
     instance: String,
@@ -80,8 +84,8 @@ struct Channels {
 impl Default for PublicReconcilers {
     fn default() -> Self {
         let (found, account) = watch::channel(None);
-        let (approved, leaves) = Default::default();
-        Self { account, found, of: None, approved, leaves, task: JoinSet::new() }
+        let (approved, leaves, renewal) = Default::default();
+        Self { account, found, of: None, approved, leaves, renewal, task: JoinSet::new() }
     }
 }
 
@@ -97,6 +101,8 @@ impl PublicReconcilers {
         let annotations = VaultCluster::new(declared.unwrap_or(&Value::Null)).annotations;
         self.approved.send_replace(annotations.dns_approved.map(str::to_owned));
         self.leaves.send_replace(annotations.leaves);
+        let renewal = annotations.renewal.and_then(|time| time.parse().ok());
+        self.renewal.send_if_modified(|last| std::mem::replace(last, renewal) != renewal);
         if self.of.as_ref().is_some_and(|current| is_same(current, cluster)) {
             return;
         }
@@ -109,6 +115,7 @@ impl PublicReconcilers {
             let channels = Channels {
                 approved: self.approved.subscribe(),
                 leaves: self.leaves.subscribe(),
+                renewal: self.renewal.subscribe(),
                 account: self.found.clone(),
                 instance,
             };
@@ -201,7 +208,7 @@ async fn wait(report_receivers: &mut [ReportReceiver]) {
 fn start(
     context: &Context,
     cluster: &Cluster,
-    Channels { approved, leaves, account, instance }: Channels,
+    Channels { approved, leaves, renewal, account, instance }: Channels,
     published: watch::Sender<Vec<Record>>,
 ) -> Result<Running, Failure> {
     let Context { api, names, .. } = context;
@@ -231,6 +238,7 @@ fn start(
     let ports = EndpointPorts {
         existing,
         store: Arc::new(KubernetesStore::new(context, cluster, load_balancer)),
+        renewal,
         http_solver: &|_| {
             let (root, host) = (trust::object(names), names.service_host());
             Arc::new(ByProxies { api: api.clone(), root, host, account: account.clone() })

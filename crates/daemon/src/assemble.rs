@@ -48,6 +48,7 @@ use super::prepare::{Prepared, replica_count};
 use crate::control::server::Desk;
 use crate::error::DaemonError;
 use crate::members::Members;
+use crate::renewal::RenewalRequests;
 use crate::server_repair::Repairer;
 use crate::{control, holds};
 
@@ -149,6 +150,7 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
         target_ports.cluster().clone(),
         replica_count(target_ports.layout()),
         holds::read(target_ports.paths())?,
+        RenewalRequests::open(target_ports.paths())?,
     );
     let (change, changes) = mpsc::channel(1);
     let changer = Changer {
@@ -197,6 +199,7 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
         change: Some(change),
         authority: Some(target_ports.prepared.known()),
         repairer: Some(repairer),
+        renewals: Some(channels.renewals.clone()),
         program: control::server::own_program(),
     };
     lasting.spawn(control::server::serve(control, desk));

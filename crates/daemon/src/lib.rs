@@ -26,6 +26,7 @@ pub mod program;
 pub mod public_certificate;
 pub mod recovery;
 pub mod removed;
+mod renewal;
 pub mod repair;
 pub mod restore_test;
 pub mod rollout;

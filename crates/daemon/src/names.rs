@@ -17,6 +17,7 @@ pub fn facts(cluster: &Cluster, layout: &Layout, seen: Option<&Observed>) -> Fac
     Facts {
         zone: cluster.dns.zone.clone(),
         host: cluster.dns.host.clone(),
+        additional_hosts: cluster.dns.additional_hosts.clone(),
         dns: layout.dns.ip(),
         proxy: layout.proxy,
         servers: layout.servers.iter().map(|place| (place.name.clone(), place.api)).collect(),

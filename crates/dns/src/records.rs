@@ -4,7 +4,7 @@
 //! |---|---|---|---|
 //! | the zone | NS | `ns.` | 30 s |
 //! | `ns.` | A | this DNS server | 30 s |
-//! | the host | A | the proxy | 30 s |
+//! | each host in the zone | A | the proxy | 30 s |
 //! | `vault-0.` ... | A | that server | 30 s |
 //! | `active.` | A | the leader | 1 s |
 //! | `standby.` | A | every standby | 1 s |
@@ -35,6 +35,8 @@ pub struct Facts {
     pub zone: DnsName,
     /// The host name that clients use. It is in the zone.
     pub host: DnsName,
+    /// Further host names of the proxy. Those outside the zone get no record.
+    pub additional_hosts: Vec<DnsName>,
     /// The DNS server's address.
     pub dns: IpAddr,
     /// The proxy's listen address.
@@ -121,6 +123,9 @@ impl Records {
         records.add(&origin, STEADY_TTL, Data::NameServer(primary.clone()));
         records.add(&primary, STEADY_TTL, Data::Address(facts.dns));
         records.add(&host, STEADY_TTL, Data::Address(facts.proxy.ip()));
+        for name in facts.additional_hosts.iter().filter(|name| name.is_in(&facts.zone)) {
+            records.add(&absolute(name.as_str())?, STEADY_TTL, Data::Address(facts.proxy.ip()));
+        }
         let proxy = Data::Service { port: facts.proxy.port(), target: host };
         records.add(&zone.name("_vault._tcp")?, STEADY_TTL, proxy);
         for (server, address) in &facts.servers {
@@ -217,6 +222,7 @@ pub(crate) mod tests {
         Facts {
             zone: DnsName::new("vault.test").unwrap(),
             host: DnsName::new("vault.vault.test").unwrap(),
+            additional_hosts: Vec::new(),
             dns: "127.0.0.10".parse().unwrap(),
             proxy: at(10),
             servers: vec![(server(0), at(11)), (server(1), at(12)), (server(2), at(13))],
@@ -263,6 +269,14 @@ vault-2.vault.test. 30 A 127.0.0.13
             let name = Name::from_ascii(name).unwrap();
             assert_eq!(records.names.get(&name), Some(&Vec::new()), "{name}");
         }
+    }
+
+    #[test]
+    fn an_additional_host_has_a_record_if_it_is_in_the_zone() {
+        let names = ["secrets.vault.test", "example.org"].map(|it| DnsName::new(it).unwrap());
+        let shown = shown(&Facts { additional_hosts: names.into(), ..facts() });
+        assert!(shown.contains("secrets.vault.test. 30 A 127.0.0.10\n"), "{shown}");
+        assert!(!shown.contains("example.org"), "{shown}");
     }
 
     #[test]

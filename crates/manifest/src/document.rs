@@ -38,7 +38,9 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 use vaultyard_model::{ClusterName, Namespace};
 
-pub(crate) use certificates::{Acme, Certificates, Challenge, Existing, Issuer, PrivateCa};
+pub(crate) use certificates::{
+    Acme, Certificates, Challenge, Existing, Issuer, KeyType, PrivateCa,
+};
 pub(crate) use dns::{Dns, DnsPolicy, Ownership, Provider, Source, SourceKind, Visibility};
 pub(crate) use egress::{Egress, IpBlock, Peer, PeerPort, Protocol, Selector};
 pub(crate) use images::Images;

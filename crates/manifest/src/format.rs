@@ -455,7 +455,10 @@ impl Readable for DnsName {
     const FORMAT: Format = Format::DnsName;
 
     fn read(text: &str) -> Result<Self, Option<String>> {
-        Self::new(text).map_err(|error| Some(format!("one of its labels {error}")))
+        Self::new(text).map_err(|error| match text.parse::<std::net::IpAddr>() {
+            Ok(_) => Some("it is an IP address".to_owned()),
+            Err(_) => Some(format!("one of its labels {error}")),
+        })
     }
 }
 

@@ -4,6 +4,7 @@ mod audit;
 mod certificates;
 mod delivery;
 mod environment;
+mod hosts;
 mod ingress;
 mod keys;
 mod kubernetes;
@@ -187,6 +188,15 @@ pub enum Rule {
         /// The server or role that uses the name.
         owner: String,
     },
+    /// Certificates and DNS records are created only for DNS names.
+    #[error("{0} is an IP address, not a host name")]
+    HostIsAddress(String),
+    /// An additional host name repeats an earlier one.
+    #[error("{0} is already a host name of the cluster")]
+    HostRepeated(String),
+    /// A route of the Gateway API could not list all host names.
+    #[error("{0} additional host names are too many")]
+    TooManyHosts(usize),
     /// The names in the zone would be longer than DNS allows.
     #[error(
         "the zone is too long: the cluster's DNS names would exceed the limit of 253 characters"
@@ -316,6 +326,7 @@ pub(crate) fn check(document: &VaultCluster, root: &Node, target: Target, report
     rules.version(&document.spec.servers);
     rules.zones(&document.spec.servers);
     rules.names(document);
+    rules.additional_hosts(document);
     rules.proofs(&document.spec);
     rules.configuration();
     rules.ingress(&document.spec.ingress);

@@ -26,7 +26,8 @@ pub use audit::{
     SocketUrl,
 };
 pub use certificates::{
-    Acme, CaBundle, Certificates, Challenge, Existing, ExternalAccount, GivenCa, Issuer, PrivateCa,
+    Acme, CaBundle, Certificates, Challenge, Existing, ExternalAccount, GivenCa, Issuer, KeyType,
+    PrivateCa,
 };
 pub use dns::{
     Dns, DnsPolicy, DnsProvider, GoogleCloudDns, Ownership, PowerDns, Rfc2136, Source, SourceKind,

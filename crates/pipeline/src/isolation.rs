@@ -56,7 +56,10 @@ fn resources(cluster: &Cluster, written: &Value, is_local: bool) -> Vec<(&'stati
         ),
         ("spec.dns.host", is_public.then(|| format!("the host name {}", cluster.dns.host))),
     ];
-    all.into_iter().filter_map(|(field, what)| Some((field, what?))).collect()
+    let additional = cluster.dns.additional_hosts.iter();
+    let additional =
+        additional.map(|it| ("spec.dns.additionalHosts", format!("the host name {it}")));
+    all.into_iter().filter_map(|(field, what)| Some((field, what?))).chain(additional).collect()
 }
 
 /// Normalises a directory path, even if it does not exist yet, so that equivalent paths compare equal.

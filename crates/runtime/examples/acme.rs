@@ -61,13 +61,14 @@ async fn main() -> Result<(), Failure> {
             email: None,
             profile: None,
             preferred_chain: None,
+            key_type: None,
             external_account: None,
             authorities: Some(authorities.clone()),
         };
         let acme = Acme::new(directory, client)?;
         orders.spawn(async move {
             let challenges = DnsChallenges { zone, servers };
-            let new_order = CertificateOrder { names: &[name], replaces: None };
+            let new_order = CertificateOrder { names: &[name], replaces: None, renewal: None };
             let (began, memory) = (Instant::now(), Remembered::default());
             let way = (Challenge::Dns01, &challenges as _);
             acme.obtain(new_order, way, &memory, Timestamp::now()).await?;

@@ -40,6 +40,7 @@ pub fn authority(acme: &cluster::Acme) -> Result<Acme, Failure> {
         email: acme.email.clone(),
         profile: acme.profile.clone(),
         preferred_chain: acme.preferred_chain.clone(),
+        key_type: acme.key_type,
         external_account,
         authorities,
     };

@@ -10,7 +10,7 @@ use vaultyard_dns::client::key_file;
 use vaultyard_dns::client::name_servers::NameServers;
 use vaultyard_dns::client::powerdns::PowerDns;
 use vaultyard_dns::client::rfc2136::Rfc2136;
-use vaultyard_dns::plan::{Instance, Rules, plan};
+use vaultyard_dns::plan::{Instance, Plan, Present, Rules, Wanted, plan};
 use vaultyard_dns::registry::{Naming, TextKey};
 use vaultyard_google::{GoogleDns, ZoneChoice};
 use vaultyard_keys::encryption::read_private;
@@ -94,16 +94,44 @@ pub fn instance(ownership: &Ownership, id: String) -> Instance {
     Instance { id, trusts_owner_id: ownership.id_is_explicit, leaving: false }
 }
 
-/// Deletes the DNS records of a destroyed cluster, or releases them if the policy forbids deletion. `address` is the
-/// cluster's former address. Returns the reason if the records remain.
+/// Returns the record names of the cluster's host names.
+pub fn host_names(dns: &Dns) -> Vec<RecordName> {
+    dns.hosts().iter().map(RecordName::from_host).collect()
+}
+
+/// Plans the changes to a zone. Deleting only records of the cluster's current or former `hosts` needs no approval,
+/// because an operator has removed those names from the document or is destroying the cluster.
+pub(crate) fn plan_for_hosts(
+    records: &[RecordSet],
+    wanted: &[Wanted],
+    rules: &Rules<'_>,
+    hosts: &[RecordName],
+) -> Plan {
+    let guarded = plan(records, wanted, rules);
+    let Some(hash) = &guarded.waits_for else { return guarded };
+    let approved = plan(records, wanted, &Rules { approved: Some(hash), ..*rules });
+    let present = Present::new(records);
+    // The ownership records of all host names have the same resource.
+    let resource = wanted.iter().find(|one| hosts.contains(&one.name)).map(|one| &*one.resource);
+    let is_of_host = |set: &RecordSet| {
+        let claim = present.claim(&set.name, set.kind, rules.naming);
+        hosts.contains(&set.name) || claim.is_some_and(|(it, _)| Some(it.resource()) == resource)
+    };
+    let only_hosts = approved.steps.iter().flat_map(|step| &step.delete).all(is_of_host);
+    if only_hosts { approved } else { guarded }
+}
+
+/// Deletes the DNS records of a destroyed cluster's `host`, or releases them if the policy forbids deletion.
+/// `address` is the cluster's former address. Returns the reason if the records remain.
 pub async fn withdraw(
     dns: &Dns,
+    host: &DnsName,
     instance_id: String,
     address: Option<Ipv4Addr>,
     clock: Arc<dyn Clock>,
 ) -> Result<Option<&'static str>, Failure> {
     let Some(Provider { zone, .. }) = Provider::from_spec(dns, clock)? else { return Ok(None) };
-    let host = RecordName::from_host(&dns.host);
+    let host = RecordName::from_host(host);
     let records = zone.records().await.map_err(failed)?;
     // TXT records hold the ownership.
     let concerned = |set: &&RecordSet| set.name == host || set.kind == RecordKind::Txt;

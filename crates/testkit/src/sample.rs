@@ -107,6 +107,7 @@ pub fn cluster(replicas: u64) -> Cluster {
         dns: Dns {
             zone: DnsName::new("vault.test").unwrap(),
             host: DnsName::new("vault.vault.test").unwrap(),
+            additional_hosts: Vec::new(),
             provider: DnsProvider::Embedded,
             policy: DnsPolicy::UpsertOnly,
             sources: Vec::new(),

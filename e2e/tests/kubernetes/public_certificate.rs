@@ -68,6 +68,7 @@ fn a_dns_record_and_its_certificate_are_created_automatically() {
     let authority = Authority::start(BRIDGE.into());
     let cluster = Kube::declared(&format!(
         "{SINGLE}  certificates: {{public: {}}}\n  dns: {{zone: example.test, policy: sync, \
+         additionalHosts: [secrets.example.test], \
          ownership: {{encryptionKeyFile: /etc/vault/texts.key}}, sources: [{{kind: Ingress}}, {{kind: Service}}], provider: {}}}\n",
         authority.pebble.issuer("dns-01"),
         authority.bind.provider()
@@ -77,13 +78,15 @@ fn a_dns_record_and_its_certificate_are_created_automatically() {
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     assert!(up.stderr.contains("example.test is published at"), "{up:#?}");
 
-    let address = format!("{}:443", answered(cluster.name(), &authority)).parse().unwrap();
-    let host = format!("{}.example.test", cluster.name());
-    let access = Access::named(address, &host, &authority.pebble.root(), "");
-    let health = Client::new(&access);
-    let health = async { { health }.send(Method::GET, "sys/health", &Value::Null).await };
-    let health = tokio::runtime::Runtime::new().unwrap().block_on(health);
-    assert_eq!(health.unwrap().status, 200);
+    for label in [cluster.name(), "secrets"] {
+        let address = format!("{}:443", answered(label, &authority)).parse().unwrap();
+        let host = format!("{label}.example.test");
+        let access = Access::named(address, &host, &authority.pebble.root(), "");
+        let health = Client::new(&access);
+        let health = async { { health }.send(Method::GET, "sys/health", &Value::Null).await };
+        let health = tokio::runtime::Runtime::new().unwrap().block_on(health);
+        assert_eq!(health.unwrap().status, 200);
+    }
 
     // The CLI lists the record and every served certificate.
     let list = |what| -> Vec<Value> {
@@ -96,14 +99,25 @@ fn a_dns_record_and_its_certificate_are_created_automatically() {
     let all = [served("public"), served(&cluster.server(0)), served("proxy"), served("root CA")];
     assert_eq!(all, [Some(true), Some(true), None, None], "{certificates:#?}");
     // Other tests have Ingresses too.
-    let names = list("dns");
+    let (names, host) = (list("dns"), format!("{}.example.test", cluster.name()));
     let own = names.iter().find(|it| it["name"] == *host).unwrap();
     assert_eq!(own["published"]["error"], Value::Null, "{names:#?}");
-    others_are_published_too(&cluster, &authority);
 
-    // `destroy` removes the record first.
+    // Both steps mostly wait, so they overlap.
+    std::thread::scope(|scope| {
+        let _ =
+            scope.spawn(|| cluster.vaultyard(&["certificates", "renew", "--timeout", "3m"]).done());
+        others_are_published_too(&cluster, &authority);
+    });
+    let public = |all: &[Value]| all.iter().find(|it| it["holder"] == "public").unwrap().clone();
+    let (first, renewed) = (public(&certificates), public(&list("certificates")));
+    assert!(renewed["served"] == true && renewed["serial"] != first["serial"], "{renewed}");
+
+    // `destroy` removes the records first.
     let gone = cluster.vaultyard(&["destroy", "--yes", cluster.name()]).done();
-    assert_eq!(answered(cluster.name(), &authority), "", "{gone}");
+    for label in [cluster.name(), "secrets"] {
+        assert_eq!(answered(label, &authority), "", "{gone}");
+    }
 }
 
 /// Creates a Secret with a certificate for the cluster's host.

@@ -6,10 +6,11 @@ use std::os::unix::fs::PermissionsExt;
 use std::time::Duration;
 
 use http::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
 use vaultyard_e2e::{Access, Authority, Client, Cluster, Home, Status, wait};
 
 const HOST: &str = "vault.example.test";
+const ADDITIONAL: [&str; 2] = ["a.example.test", "b.example.test"];
 
 /// Starts a cluster that uses this ACME challenge. If `encrypted`, the ownership TXT records are encrypted.
 fn brought_up(authority: &Authority, challenge: &str, encrypted: bool) -> Cluster {
@@ -21,11 +22,15 @@ fn brought_up(authority: &Authority, challenge: &str, encrypted: bool) -> Cluste
     let document = format!(
         "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\nspec:\n  \
          servers: {{replicas: 1}}\n  certificates: {{public: {}}}\n  \
-         dns: {{zone: example.test, policy: sync, {ownership}provider: {}}}\n",
+         dns: {{zone: example.test, additionalHosts: {ADDITIONAL:?}, policy: sync, {ownership}provider: {}}}\n",
         authority.pebble.issuer(challenge),
         authority.bind.provider()
     );
     let _ = home.write("vaultyard.yaml", &document);
+    served_and_published(home)
+}
+
+fn served_and_published(home: Home) -> Cluster {
     let mut cluster = Cluster::from_parts(home, &[]);
     cluster.wait_for("served and published", |_, status| {
         let holds = |condition| status.holds(condition) == Some(true);
@@ -35,9 +40,9 @@ fn brought_up(authority: &Authority, challenge: &str, encrypted: bool) -> Cluste
 }
 
 /// Resolves the proxy's address in the zone.
-fn address(cluster: &Cluster, authority: &Authority) -> SocketAddr {
+fn address(cluster: &Cluster, authority: &Authority, host: &str) -> SocketAddr {
     let at = authority.bind.address;
-    let ask = format!("dig +short @{} -p {} {HOST} A", at.ip(), at.port());
+    let ask = format!("dig +short @{} -p {} {host} A", at.ip(), at.port());
     let said = cluster.home().shell(&ask).done();
     SocketAddr::new(said.trim().parse().unwrap(), 8200)
 }
@@ -51,14 +56,19 @@ fn zone(cluster: &Cluster, authority: &Authority) -> String {
 
 #[track_caller]
 fn a_client_without_cluster_configuration_is_served(cluster: &Cluster, authority: &Authority) {
-    let access = Access::named(address(cluster, authority), HOST, &authority.pebble.root(), "");
-    let mut client = Client::new(&access);
-    let answer = tokio::runtime::Runtime::new().unwrap().block_on(client.send(
-        Method::GET,
-        "sys/health",
-        &Value::Null,
-    ));
-    assert_eq!(answer.unwrap().status, 200);
+    for host in ADDITIONAL.into_iter().chain([HOST]) {
+        let address = address(cluster, authority, host);
+        let mut client = Client::new(&Access::named(address, host, &authority.pebble.root(), ""));
+        let ask = client.send(Method::GET, "sys/health", &Value::Null);
+        assert_eq!(tokio::runtime::Runtime::new().unwrap().block_on(ask).unwrap().status, 200);
+    }
+}
+
+/// Returns the row of `vaultyard certificates` for the public certificate.
+fn public(cluster: &Cluster) -> Value {
+    let certificates = cluster.home().shell("vaultyard certificates --output json").done();
+    let certificates: Vec<Value> = serde_json::from_str(&certificates).unwrap();
+    certificates.into_iter().find(|it| it["holder"] == "public").unwrap()
 }
 
 #[test]
@@ -69,11 +79,12 @@ fn acme_with_dns01_creates_a_record_and_its_certificate_automatically() {
     // A client that connects by IP address still gets the certificate from the private CA.
     let _ = cluster.home().shell("eval \"$(vaultyard env)\"; bao status").done();
 
-    // Both are listed.
-    let certificates = cluster.home().shell("vaultyard certificates --output json").done();
-    let certificates: Vec<Value> = serde_json::from_str(&certificates).unwrap();
-    let public = certificates.iter().find(|it| it["holder"] == "public").unwrap();
-    assert_eq!((&public["served"], &public["sans"][0]), (&true.into(), &HOST.into()));
+    // `renew` returns when another certificate is served.
+    let first = public(&cluster);
+    let _ = cluster.home().shell("vaultyard certificates renew --timeout 1m").done();
+    let renewed = public(&cluster);
+    assert!(renewed["served"] == true && renewed["serial"] != first["serial"], "{renewed}");
+
     let names = cluster.home().shell("vaultyard dns --output json").done();
     let names: Vec<Value> = serde_json::from_str(&names).unwrap();
     let published = &names.iter().find(|it| it["name"] == HOST).unwrap()["published"];
@@ -97,10 +108,19 @@ fn acme_with_dns01_creates_a_record_and_its_certificate_automatically() {
     a_client_without_cluster_configuration_is_served(&cluster, &authority);
     assert!(orders(&cluster) == before, "another certificate was ordered");
 
+    // A name that is removed from the document leaves the certificate and the zone.
+    let home = cluster.stop();
+    let document = std::fs::read_to_string(home.folder().join("vaultyard.yaml")).unwrap();
+    let _ = home.write("vaultyard.yaml", &document.replace(", \"b.example.test\"", ""));
+    let cluster = served_and_published(home);
+    assert_eq!(public(&cluster)["sans"], json!([ADDITIONAL[0], HOST]));
+    assert!(!zone(&cluster, &authority).contains(ADDITIONAL[1]));
+
     // `destroy` removes all of the cluster's records.
     let _ = cluster.home().shell("vaultyard destroy --yes vault").done();
     let left = zone(&cluster, &authority);
     assert!(left.contains("SOA") && !left.contains("vault.example"), "{left}");
+    assert!(!left.contains(ADDITIONAL[0]), "{left}");
 }
 
 /// Writes a self-signed certificate for the host to the files that the document names.

@@ -59,12 +59,14 @@ pub(super) async fn find(
 
 pub(super) fn plan(names: &Names, cluster: &Cluster, options: DestroyOptions) -> DestroyPlan {
     let mut warning = warning(names, options, &cluster.keys.store) + &stays_elsewhere(cluster);
-    let Dns { host, provider, policy, .. } = &cluster.dns;
+    let Dns { provider, policy, .. } = &cluster.dns;
     let is_published = *provider != DnsProvider::Embedded;
     if is_published && *policy == DnsPolicy::Sync {
-        warning += &format!(" {host} is removed from its zone.");
+        let hosts = cluster.dns.hosts().into_iter();
+        warning.extend(hosts.map(|host| format!(" {host} is removed from its zone.")));
     } else if is_published {
-        warning += &format!(" The records of {host} stay in its zone because of spec.dns.policy.");
+        let hosts = cluster.dns.listed_hosts();
+        warning += &format!(" The records of {hosts} stay in its zone because of spec.dns.policy.");
     }
     DestroyPlan { cluster: names.cluster().to_owned(), warning }
 }

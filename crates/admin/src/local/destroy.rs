@@ -109,17 +109,20 @@ fn warning(state: &StateDirectory, keys: &Keys) -> String {
 async fn withdraw(dns: &Dns, state: &StateDirectory, progress: &Progress) {
     let address = state.first_address().ok().flatten();
     // This cluster has stopped, so whatever answers is the original of a copied state directory.
-    if address.is_some_and(|address| TcpStream::connect((address, API_PORT)).is_ok()) {
-        return progress.warn(format!(
-            "{} stays in its zone: another cluster serves at its address",
-            dns.host
-        ));
-    }
-    match names::withdraw(dns, state.instance_id(), address, Arc::new(SystemClock)).await {
-        Ok(None) => progress.done(format!("{} is removed from its zone", dns.host)),
-        Ok(Some(why)) => progress.warn(format!("{} stays in its zone, {why}", dns.host)),
-        Err(failure) => {
-            progress.warn(format!("{} stays in its zone: {}", dns.host, failure.message()))
+    let is_copy = address.is_some_and(|address| TcpStream::connect((address, API_PORT)).is_ok());
+    for host in dns.hosts() {
+        if is_copy {
+            progress
+                .warn(format!("{host} stays in its zone: another cluster serves at its address"));
+            continue;
+        }
+        let clock = Arc::new(SystemClock);
+        match names::withdraw(dns, &host, state.instance_id(), address, clock).await {
+            Ok(None) => progress.done(format!("{host} is removed from its zone")),
+            Ok(Some(why)) => progress.warn(format!("{host} stays in its zone, {why}")),
+            Err(failure) => {
+                progress.warn(format!("{host} stays in its zone: {}", failure.message()));
+            }
         }
     }
 }

@@ -17,6 +17,8 @@ pub const DNS_APPROVED: &str = "vaultyard.dev/dns-approved";
 pub const LEAVES: &str = "vaultyard.dev/leaves";
 /// The annotation that requests a CA rotation step.
 pub const AUTHORITY: &str = "vaultyard.dev/certificate-authority";
+/// The annotation that requests a new ACME certificate. Its value is the time of the request (RFC 3339).
+pub const RENEWAL: &str = "vaultyard.dev/renew-certificate";
 /// The annotation with the permit to change a protected environment.
 pub const PERMIT: &str = "vaultyard.dev/permit";
 /// The annotation that requests a rollback. Its value is the snapshot in `status.versionChange`.
@@ -50,6 +52,8 @@ pub struct Annotations<'a> {
     pub leaves: bool,
     /// The requested CA rotation step ([`AUTHORITY`]).
     pub authority: Option<&'a str>,
+    /// When a new ACME certificate was last requested ([`RENEWAL`]).
+    pub renewal: Option<&'a str>,
     /// The permit, as JSON ([`PERMIT`]).
     pub permit: Option<&'a str>,
     /// The snapshot to roll back to ([`ROLLBACK`]).
@@ -74,6 +78,7 @@ impl<'a> Annotations<'a> {
             dns_approved: get(DNS_APPROVED),
             leaves: get(LEAVES).is_some(),
             authority: get(AUTHORITY),
+            renewal: get(RENEWAL),
             permit: get(PERMIT),
             rollback: get(ROLLBACK),
             former: get(FORMER),

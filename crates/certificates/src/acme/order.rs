@@ -7,13 +7,13 @@ use instant_acme::{
     Order, OrderStatus, RetryPolicy,
 };
 use jiff::{SignedDuration, Timestamp};
-use rcgen::{CertificateParams, DistinguishedName, KeyPair};
+use vaultyard_model::DnsName;
 use vaultyard_model::cluster::Challenge;
 use vaultyard_model::port::challenge::{ChallengeError, Challenges, Proof};
-use vaultyard_model::{DnsName, Secret};
 
+use super::account::problem_type;
 use super::renewal_info::identifier;
-use super::{Acme, AcmeError, CertificateOrder, Failed, Memory, Outcome, Record};
+use super::{Acme, AcmeError, CertificateOrder, Failed, Memory, Outcome, Record, key};
 use crate::authority::Issued;
 use crate::inspect::Certificate;
 use crate::tls;
@@ -60,8 +60,8 @@ impl Acme {
                     .and_then(|wait| now.checked_add(SignedDuration::try_from(wait).ok()?).ok()),
             },
         };
-        record.note(new_order.names, now, outcome);
-        record.failed(obtained.as_ref().err().map(|error| error.why.clone()));
+        let failure = obtained.as_ref().err().map(|error| error.why.clone());
+        record.note(&self.terms(new_order.names, new_order.renewal), now, outcome, failure);
         record.keep(memory).await?;
         obtained
     }
@@ -101,7 +101,10 @@ impl Acme {
         if order.poll_ready(&TIMEOUT).await.map_err(failed)? != OrderStatus::Ready {
             return Err(self.why_not(&mut order).await);
         }
-        let (key, request) = request(new_order.names).map_err(AcmeError::own)?;
+        let names = new_order.names.iter().map(ToString::to_string).collect();
+        let key_type = self.key_type.unwrap_or_default();
+        let generated = tokio::task::spawn_blocking(move || key::generate(names, key_type)).await;
+        let (key, request) = generated.map_err(AcmeError::own)?.map_err(AcmeError::own)?;
         order.finalize_csr(&request).await.map_err(failed)?;
         let chain = order.poll_certificate(&TIMEOUT).await.map_err(failed)?;
         Ok(Issued { chain: self.preferred(chain, record, memory).await, key })
@@ -143,7 +146,7 @@ impl Acme {
 
     async fn begin(
         &self,
-        CertificateOrder { names, replaces }: CertificateOrder<'_>,
+        CertificateOrder { names, replaces, .. }: CertificateOrder<'_>,
         record: &mut Record,
         memory: &dyn Memory,
     ) -> Result<Order, AcmeError> {
@@ -168,15 +171,11 @@ impl Acme {
                 Ok(order) => return Ok(order),
                 Err(error) => error,
             };
-            let kind = match &error {
-                instant_acme::Error::Api(problem) => problem.r#type.as_deref().unwrap_or_default(),
-                _ => "",
-            };
-            match kind.strip_prefix("urn:ietf:params:acme:error:") {
+            match problem_type(&error) {
                 // The ACME server was reset, or the account belongs to another server.
                 Some("accountDoesNotExist") if !recreated => {
                     recreated = true;
-                    record.lost_account();
+                    record.lost_account(&self.directory);
                     account = self.account(record, memory).await?;
                 }
                 // An earlier order replaced the certificate and its result was lost, or another account ordered it.
@@ -259,14 +258,4 @@ fn leads_to(chain: &str, root: &str) -> bool {
     last.is_some_and(|last| {
         last.issuer.split(", ").any(|part| part.strip_prefix("CN=") == Some(root))
     })
-}
-
-/// Generates a key and a CSR. The CSR has no common name, because only the SANs count.
-fn request(names: &[DnsName]) -> Result<(Secret, Vec<u8>), rcgen::Error> {
-    let names: Vec<_> = names.iter().map(ToString::to_string).collect();
-    let mut params = CertificateParams::new(names)?;
-    params.distinguished_name = DistinguishedName::new();
-    let key = KeyPair::generate()?;
-    let request = params.serialize_request(&key)?;
-    Ok((Secret::new(key.serialize_pem().into_bytes()), request.der().to_vec()))
 }

@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
-use vaultyard_model::DnsName;
 
-use super::Failed;
 use super::record::{Outcome, Past, Record};
+use super::{Failed, Terms};
 use crate::inspect::Certificate;
 use crate::renew::renewal;
 
@@ -32,31 +31,52 @@ pub struct Hold {
     pub until: Timestamp,
     /// The reason, for display.
     pub why: &'static str,
+    /// The error message of the last order, if it failed.
+    pub failure: Option<String>,
+    /// Whether that order was refused, so that an operator must intervene.
+    pub is_refused: bool,
 }
 
-/// Returns the delay that prevents an order for these names at `now`, if any.
-pub fn hold(record: &Record, directory: &str, names: &[DnsName], now: Timestamp) -> Option<Hold> {
-    let mut wanted: Vec<_> = names.iter().map(ToString::to_string).collect();
-    wanted.sort();
-    let same = |past: &&Past| past.names == wanted;
-    let failures = record.orders.iter().rev().filter(same);
-    let failures = failures.map_while(|past| match past.outcome {
-        Outcome::Failed { of, not_before } => Some((past.at, of, not_before)),
-        Outcome::Issued => None,
-    });
-    let failures: Vec<_> = failures.collect();
-    if let Some((at, of, not_before)) = failures.first() {
-        let alike = failures.iter().take_while(|(_, other, _)| other == of).count();
-        let until = (*at + pause(*of, alike)).max(not_before.unwrap_or(*at));
-        if until > now {
-            let why = if not_before.is_some_and(|it| it == until) {
-                "the ACME server requested a delay"
-            } else {
-                "the last attempt failed"
-            };
-            return Some(Hold { until, why });
-        }
-    }
+/// Returns the delay that prevents an order on these terms at `now`, if any. Only orders for the same names at the
+/// same ACME server count.
+pub fn hold(record: &Record, terms: &Terms, now: Timestamp) -> Option<Hold> {
+    let same =
+        |it: &&Past| it.directory.as_ref() == Some(&terms.directory) && it.names == terms.names;
+    let orders: Vec<_> = record.orders.iter().filter(same).collect();
+    let last = orders.last()?;
+    let backoff = backoff(&orders, terms).filter(|(until, _)| *until > now);
+    let (until, why) = backoff.or_else(|| rate_limit(&orders, &terms.directory, now))?;
+    let is_refused = matches!(last.outcome, Outcome::Failed { of: Failed::Refused, .. });
+    Some(Hold { until, why, failure: last.failure.clone(), is_refused })
+}
+
+/// Returns the end of the delay after the last order, if it failed.
+fn backoff(orders: &[&Past], terms: &Terms) -> Option<(Timestamp, &'static str)> {
+    let last = orders.last()?;
+    let Outcome::Failed { of, not_before } = last.outcome else { return None };
+    let is_repeated = |past: &Past| past.terms.as_ref().is_none_or(|it| it == terms);
+    let is_alike = |past: &Past| {
+        matches!(past.outcome, Outcome::Failed { of: other, .. } if other == of)
+            && (of == Failed::RateLimited || is_repeated(past))
+    };
+    let own = match orders.iter().rev().take_while(|past| is_alike(past)).count() {
+        // An operator has changed the document or requested a renewal since, which may have fixed the cause.
+        0 if of == Failed::Refused => return None,
+        0 => Timestamp::MIN,
+        count => last.at + pause(of, count),
+    };
+    Some(match not_before.filter(|requested| *requested >= own) {
+        Some(requested) => (requested, "the ACME server requested a delay"),
+        None => (own, "the last attempt failed"),
+    })
+}
+
+/// Returns when the next order no longer exceeds a known rate limit of the ACME server.
+fn rate_limit(
+    orders: &[&Past],
+    directory: &str,
+    now: Timestamp,
+) -> Option<(Timestamp, &'static str)> {
     let host = directory.split('/').nth(2).unwrap_or_default();
     if !LIMITED.iter().any(|limited| host.ends_with(limited)) {
         return None;
@@ -66,14 +86,14 @@ pub fn hold(record: &Record, directory: &str, names: &[DnsName], now: Timestamp)
             Outcome::Issued => *counted == Counted::Issued,
             Outcome::Failed { of, .. } => *counted == Counted::Unverified && of == Failed::Proof,
         };
-        let recent = record.orders.iter().filter(same).filter(counts);
+        let recent = orders.iter().copied().filter(counts);
         let recent: Vec<_> = recent.filter(|past| now.duration_since(past.at) < *within).collect();
         let oldest = recent.len().checked_sub(*most).and_then(|beyond| recent.get(beyond))?;
         let why = match counted {
             Counted::Issued => "the CA issues only 5 certificates a week for the same host names",
             Counted::Unverified => "the CA allows only 5 failed validations an hour",
         };
-        Some(Hold { until: oldest.at + *within, why })
+        Some((oldest.at + *within, why))
     })
 }
 
@@ -121,8 +141,11 @@ mod tests {
 
     const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
 
-    fn names() -> Vec<DnsName> {
-        ["vault.example.com", "example.com"].map(|it| DnsName::new(it).unwrap()).into()
+    const OTHER: &str = "https://acme.example/directory";
+
+    fn terms(directory: &str) -> Terms {
+        let names = ["vault.example.com", "example.com"].map(str::to_owned).into();
+        Terms { directory: directory.to_owned(), names, ..Terms::default() }
     }
 
     fn at(seconds: i64) -> Timestamp {
@@ -132,7 +155,9 @@ mod tests {
     fn record(outcomes: &[(i64, Outcome)]) -> Record {
         let mut record = Record::default();
         for (seconds, outcome) in outcomes {
-            record.note(&names(), at(*seconds), *outcome);
+            for directory in [LETS_ENCRYPT, OTHER] {
+                record.note(&terms(directory), at(*seconds), *outcome, None);
+            }
         }
         record
     }
@@ -142,13 +167,13 @@ mod tests {
     }
 
     fn until(record: &Record, directory: &str, now: i64) -> Option<i64> {
-        let hold = hold(record, directory, &names(), at(now));
+        let hold = hold(record, &terms(directory), at(now));
         hold.map(|hold| hold.until.duration_since(at(0)).as_secs())
     }
 
     #[test]
     fn failures_back_off_by_their_kind() {
-        let here = "https://acme.example/directory";
+        let here = OTHER;
         assert_eq!(until(&record(&[]), here, 0), None);
         assert_eq!(until(&record(&[(0, failed(Failed::Service))]), here, 1), Some(5));
         assert_eq!(until(&record(&[(0, failed(Failed::Service))]), here, 5), None);
@@ -166,7 +191,32 @@ mod tests {
     fn the_delay_that_the_acme_server_requests_is_respected() {
         let not_before = Some(at(7_200));
         let rate_limited = Outcome::Failed { of: Failed::RateLimited, not_before };
-        assert_eq!(until(&record(&[(0, rate_limited)]), "https://a.example/", 700), Some(7_200));
+        assert_eq!(until(&record(&[(0, rate_limited)]), OTHER, 700), Some(7_200));
+    }
+
+    #[test]
+    fn a_failure_at_one_ca_does_not_delay_another() {
+        let limited = Outcome::Failed { of: Failed::RateLimited, not_before: Some(at(7_200)) };
+        let mut record = Record::default();
+        record.note(&terms(LETS_ENCRYPT), at(0), limited, None);
+        assert_eq!(until(&record, OTHER, 1), None);
+        record.note(&terms(OTHER), at(1), Outcome::Issued, None);
+        assert_eq!(until(&record, LETS_ENCRYPT, 2), Some(7_200));
+    }
+
+    #[test]
+    fn a_renewal_request_skips_the_backoff_but_no_rate_limit() {
+        let requested = Terms { renewal: Some(at(1)), ..terms(OTHER) };
+        let busy = Outcome::Failed { of: Failed::Service, not_before: Some(at(60)) };
+        for (outcome, until) in [
+            (failed(Failed::Proof), None),
+            (failed(Failed::Refused), None),
+            (failed(Failed::RateLimited), Some(at(600))),
+            (busy, Some(at(60))),
+        ] {
+            let held = hold(&record(&[(0, outcome)]), &requested, at(1));
+            assert_eq!(held.map(|it| it.until), until, "{outcome:?}");
+        }
     }
 
     #[test]
@@ -175,6 +225,6 @@ mod tests {
         let issued: Vec<_> = (0..4).map(|it| (it * day, Outcome::Issued)).collect();
         assert_eq!(until(&record(&issued), LETS_ENCRYPT, 4 * day), Some(7 * day));
         assert_eq!(until(&record(&issued[1..]), LETS_ENCRYPT, 4 * day), None);
-        assert_eq!(until(&record(&issued), "https://acme.example/directory", 4 * day), None);
+        assert_eq!(until(&record(&issued), OTHER, 4 * day), None);
     }
 }

@@ -1,6 +1,7 @@
 //! The HTTPS client for ACME. It records `Retry-After` on error responses, which `instant_acme` discards.
 
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -23,6 +24,7 @@ pub(super) struct Transport {
     http: reqwest::Client,
     waits: Arc<Mutex<Option<Duration>>>,
     chains: Arc<Mutex<Option<Chain>>>,
+    unavailable: Arc<AtomicBool>,
 }
 
 /// A downloaded certificate chain with the URLs of its alternates (RFC 8555, section 7.4.2), which `instant_acme` does
@@ -47,7 +49,12 @@ impl Transport {
             builder = builder.tls_certs_merge(roots);
         }
         let http = builder.build().map_err(|error| chain(&error))?;
-        Ok(Self { http, waits: Arc::default(), chains: Arc::default() })
+        Ok(Self {
+            http,
+            waits: Arc::default(),
+            chains: Arc::default(),
+            unavailable: Arc::default(),
+        })
     }
 
     /// Takes the last downloaded chain.
@@ -62,6 +69,11 @@ impl Transport {
         serde_json::from_slice(&body).map_err(|error| error.to_string())
     }
 
+    /// Returns whether the last request got no response, or one with a 5xx status.
+    pub(super) fn is_unavailable(&self) -> bool {
+        self.unavailable.load(Ordering::Relaxed)
+    }
+
     /// Takes the `Retry-After` delay of the last error response.
     pub(super) fn asked_to_wait(&self) -> Option<Duration> {
         self.waits.lock().unwrap_or_else(PoisonError::into_inner).take()
@@ -73,8 +85,9 @@ impl HttpClient for Transport {
         &self,
         request: Request<BodyWrapper<Bytes>>,
     ) -> Pin<Box<dyn Future<Output = Result<BytesResponse, Error>> + Send>> {
-        let (http, waits, chains) = (self.http.clone(), self.waits.clone(), self.chains.clone());
+        let Self { http, waits, chains, unavailable } = self.clone();
         Box::pin(async move {
+            unavailable.store(true, Ordering::Relaxed);
             let (parts, body) = request.into_parts();
             let body = body.collect().await.map(|body| body.to_bytes()).unwrap_or_default();
             let sent = http
@@ -85,6 +98,7 @@ impl HttpClient for Transport {
             let answer = sent.await.map_err(lost)?;
             let (status, headers) = (answer.status(), answer.headers().clone());
             let bytes = whole(answer).await?;
+            unavailable.store(status.is_server_error(), Ordering::Relaxed);
             if status.is_client_error() || status.is_server_error() {
                 *waits.lock().unwrap_or_else(PoisonError::into_inner) =
                     retry_after(&headers, Timestamp::now());

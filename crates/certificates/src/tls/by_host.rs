@@ -1,4 +1,4 @@
-//! Serves the public certificate for the cluster's host name, and the private one otherwise.
+//! Serves the public certificate for the cluster's host names, and the private one otherwise.
 
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -8,6 +8,7 @@ use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::ServerName;
 use vaultyard_model::DnsName;
+use vaultyard_model::cluster::Dns;
 
 use super::{Pair, Swappable, TlsError};
 use crate::inspect::Certificate;
@@ -17,6 +18,7 @@ use crate::trial;
 #[derive(Debug)]
 pub struct ByHost {
     host: DnsName,
+    additional_hosts: Vec<DnsName>,
     others: Arc<Swappable>,
     public: RwLock<Option<Public>>,
 }
@@ -24,17 +26,20 @@ pub struct ByHost {
 #[derive(Debug)]
 struct Public {
     certified: Arc<CertifiedKey>,
+    /// The host names that the certificate covers. One that was just added may be missing.
+    hosts: Vec<DnsName>,
     /// The expiry of the verified certificate, or `None` if its test handshake failed.
     works_until: Option<Timestamp>,
 }
 
 impl ByHost {
     /// Serves `others` to all clients until there is a public certificate.
-    pub fn new(host: DnsName, others: Arc<Swappable>) -> Self {
-        Self { host, others, public: RwLock::default() }
+    pub fn new(dns: &Dns, others: Arc<Swappable>) -> Self {
+        let (host, additional_hosts) = (dns.host.clone(), dns.additional_hosts.clone());
+        Self { host, additional_hosts, others, public: RwLock::default() }
     }
 
-    /// Serves this certificate for the host name from now on.
+    /// Serves this certificate from now on, for the host name and for the additional ones that it covers.
     ///
     /// A certificate that works is replaced only by one that passes a handshake. Without one, a
     /// chain that cannot be verified is served too, because clients may know its issuer.
@@ -44,24 +49,28 @@ impl ByHost {
     pub fn show(&self, pair: &Pair, now: Timestamp) -> Result<(), TlsError> {
         let certified = Arc::new(pair.certified()?);
         let until = valid_until(pair, now)?;
-        self.check_name(pair).map_err(TlsError::Refused)?;
+        check_name(pair, &self.host).map_err(TlsError::Refused)?;
+        let covered = self.additional_hosts.iter().filter(|host| check_name(pair, host).is_ok());
+        let hosts = covered.chain([&self.host]).cloned().collect();
         let issuers = pair.chain.get(1..).filter(|rest| !rest.is_empty()).unwrap_or(&pair.chain);
         let tried = trial::as_server(pair, issuers, self.host.as_str(), now);
         let mut public = self.public.write().unwrap_or_else(PoisonError::into_inner);
         let former_works = public.as_ref().is_some_and(|it| it.works_until > Some(now));
         match tried {
             Err(error) if former_works => return Err(TlsError::Refused(error)),
-            tried => *public = Some(Public { certified, works_until: tried.ok().map(|()| until) }),
+            tried => {
+                *public = Some(Public { certified, hosts, works_until: tried.ok().map(|()| until) })
+            }
         }
         Ok(())
     }
+}
 
-    fn check_name(&self, pair: &Pair) -> Result<(), rustls::Error> {
-        let leaf = pair.chain.first().ok_or(rustls::Error::NoCertificatesPresented)?;
-        let name = ServerName::try_from(self.host.as_str());
-        let name = name.map_err(|_| rustls::Error::UnsupportedNameType)?;
-        verify_server_name(&ParsedCertificate::try_from(leaf)?, &name)
-    }
+fn check_name(pair: &Pair, host: &DnsName) -> Result<(), rustls::Error> {
+    let leaf = pair.chain.first().ok_or(rustls::Error::NoCertificatesPresented)?;
+    let name = ServerName::try_from(host.as_str());
+    let name = name.map_err(|_| rustls::Error::UnsupportedNameType)?;
+    verify_server_name(&ParsedCertificate::try_from(leaf)?, &name)
 }
 
 /// Checks the validity periods of the leaf and its issuer. Clients ignore an expired cross-signed root above them.
@@ -77,10 +86,11 @@ fn valid_until(pair: &Pair, now: Timestamp) -> Result<Timestamp, TlsError> {
 
 impl ResolvesServerCert for ByHost {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let by_host =
-            hello.server_name().is_some_and(|it| it.eq_ignore_ascii_case(self.host.as_str()));
+        let name = hello.server_name().unwrap_or_default();
+        let covers =
+            |it: &&Public| it.hosts.iter().any(|it| name.eq_ignore_ascii_case(it.as_str()));
         let public = self.public.read().unwrap_or_else(PoisonError::into_inner);
-        let public = public.as_ref().filter(|_| by_host).map(|it| it.certified.clone());
+        let public = public.as_ref().filter(covers).map(|it| it.certified.clone());
         public.or_else(|| Some(self.others.present()))
     }
 }

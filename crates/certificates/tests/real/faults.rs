@@ -3,21 +3,27 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
+use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jiff::{SignedDuration, Timestamp};
 use rustls::ServerConfig;
+use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use vaultyard_certificates::acme::pace::hold;
-use vaultyard_certificates::acme::{Acme, CertificateOrder, Client, Failed, Record};
+use vaultyard_certificates::acme::{
+    Acme, CertificateOrder, Client, Failed, Memory, NoSuggestion, Record,
+};
 use vaultyard_model::DnsName;
 use vaultyard_model::cluster::Challenge;
 use vaultyard_model::port::challenge::Challenges;
 
 use super::{Nowhere, Remembered};
 
-/// Starts a server that responds to account requests with `fault`. Returns its directory URL and certificate.
+/// Starts a server that responds to account and ARI requests with `fault`. Returns its directory URL and certificate.
 async fn troubled(fault: &'static str) -> (String, Vec<u8>) {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let key = made.signing_key.serialize_der().try_into().unwrap();
@@ -44,7 +50,8 @@ async fn troubled(fault: &'static str) -> (String, Vec<u8>) {
 
 fn answer(asked: &str, address: SocketAddr, fault: &str) -> String {
     let url = |name: &str| format!("\"{name}\": \"https://{address}/{name}\"");
-    let directory = ["newNonce", "newAccount", "newOrder", "revokeCert", "keyChange"].map(url);
+    let directory =
+        ["newNonce", "newAccount", "newOrder", "revokeCert", "keyChange", "renewalInfo"].map(url);
     let directory = format!("{{{}}}", directory.join(", "));
     let (head, body) = match asked.split(' ').nth(1).unwrap() {
         "/dir" => ("200 OK", directory.as_str()),
@@ -76,19 +83,47 @@ async fn the_retry_delay_depends_on_retry_after_and_the_kind_of_error() {
             email: None,
             profile: None,
             preferred_chain: None,
+            key_type: None,
             external_account: None,
             authorities: Some(authority),
         };
         let (acme, memory) = (Acme::new(&directory, client).unwrap(), Remembered::default());
         let (names, now) = ([DnsName::new("vault.example.test").unwrap()], Timestamp::now());
-        let new_order = CertificateOrder { names: &names, replaces: None };
+        let new_order = CertificateOrder { names: &names, replaces: None, renewal: None };
         let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
         let error = acme.obtain(new_order, way, &memory, now).await.err().unwrap();
         assert_eq!(error.of, expected, "{error}");
         let record = Record::load(&memory).await.unwrap();
         let until = |after| now + SignedDuration::from_secs(after);
-        let held = hold(&record, &directory, &names, until(seconds - 1)).unwrap();
+        let held = hold(&record, &acme.terms(&names, None), until(seconds - 1)).unwrap();
         assert_eq!(held.until.duration_since(now).as_secs(), seconds, "{error}");
-        assert_eq!(hold(&record, &directory, &names, until(seconds)), None);
+        assert_eq!(hold(&record, &acme.terms(&names, None), until(seconds)), None);
+    }
+}
+
+/// RFC 9773, section 4.3.3. The record has the format of older versions.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_server_error_for_renewal_information_is_temporary() {
+    let key = rcgen::KeyPair::generate().unwrap();
+    let mut leaf = rcgen::CertificateParams::default();
+    leaf.use_authority_key_identifier_extension = true;
+    let leaf = leaf.self_signed(&key).unwrap().pem();
+    let minute = Some(Duration::from_secs(60));
+    for (fault, expected) in [
+        ("500 Internal Server Error\r\n\r\n", NoSuggestion::Temporary(None)),
+        ("503 Service Unavailable\r\nRetry-After: 60\r\n\r\nbusy", NoSuggestion::Temporary(minute)),
+        ("404 Not Found\r\n\r\n{}", NoSuggestion::LongTerm),
+    ] {
+        let (directory, authority) = troubled(fault).await;
+        let key = URL_SAFE_NO_PAD.encode(key.serialize_der());
+        let account = json!({"id": directory, "key_pkcs8": key, "directory": directory});
+        let record = json!({
+            "format": 1, "directory": directory, "account": account.to_string(), "orders": [], "proofs": [],
+        });
+        let memory = Remembered::default();
+        memory.save(record.to_string().as_bytes()).await.unwrap();
+        let client = Client { authorities: Some(authority), ..Client::default() };
+        let acme = Acme::new(&directory, client).unwrap();
+        assert_eq!(acme.suggested(&leaf, &memory).await, Err(expected), "{fault}");
     }
 }

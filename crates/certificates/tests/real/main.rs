@@ -54,6 +54,7 @@ fn client(pebble: &Pebble, preferred_chain: Option<String>) -> Acme {
         email: None,
         profile: None,
         preferred_chain,
+        key_type: None,
         external_account: None,
         authorities: Some(std::fs::read(pebble.authority_file()).unwrap()),
     };
@@ -62,7 +63,7 @@ fn client(pebble: &Pebble, preferred_chain: Option<String>) -> Acme {
 
 async fn obtained(acme: &Acme, memory: &Remembered, replaces: Option<&str>) -> String {
     let names = [DnsName::new("vault.example.test").unwrap()];
-    let new_order = CertificateOrder { names: &names, replaces };
+    let new_order = CertificateOrder { names: &names, replaces, renewal: None };
     let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
     acme.obtain(new_order, way, memory, Timestamp::now()).await.unwrap().chain
 }
@@ -106,7 +107,7 @@ async fn cert_manager_adopts_an_issued_certificate() {
     let memory = Remembered::default();
     let names = [DnsName::new("vault.example.test").unwrap()];
     let way = (Challenge::Dns01, &Nowhere as &dyn Challenges);
-    let new_order = CertificateOrder { names: &names, replaces: None };
+    let new_order = CertificateOrder { names: &names, replaces: None, renewal: None };
     let issued =
         client(&pebble, None).obtain(new_order, way, &memory, Timestamp::now()).await.unwrap();
     let mut secret = json!({

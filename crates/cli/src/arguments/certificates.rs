@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand};
 
-use super::Output;
+use super::{Output, duration};
 
 /// Arguments of `certificates`.
 #[derive(Args)]
@@ -17,6 +17,15 @@ pub(crate) struct Certificates {
 /// Subcommands of `certificates`.
 #[derive(Subcommand)]
 pub(crate) enum CertificatesCommand {
+    /// Order a new ACME certificate now, and wait until it is served
+    #[command(after_help = "\
+The new certificate has a new key. The current one is served until then, and is not revoked. The request skips the delay after a \
+failed order, but not a rate limit. It stays in effect if the order fails, or if the command or Vaultyard is stopped.")]
+    Renew {
+        /// How long to wait until the new certificate is served
+        #[arg(long, default_value = "10m", value_name = "DURATION", value_parser = duration)]
+        timeout: std::time::Duration,
+    },
     /// Rotate the private CA without failing any request
     #[command(after_help = "\
 The first run creates a new CA, verifies it with a TLS handshake for every host name, and trusts it in addition to the old one. \

@@ -1,6 +1,7 @@
 //! `vaultyard certificates`
 
 mod kubernetes;
+pub(super) mod renew;
 pub(super) mod rotation;
 
 use std::net::SocketAddr;
@@ -147,13 +148,15 @@ fn show(rows: &[ListedCertificate]) -> String {
         };
         vec![
             row.holder.clone(),
-            row.subject.clone(),
+            // An ACME certificate may have no subject.
+            if row.subject.is_empty() { "-".to_owned() } else { row.subject.clone() },
+            row.issuer.clone(),
             row.serial.clone(),
             row.days_left.to_string(),
             served,
             row.sans.join(" "),
         ]
     };
-    let headings = ["HOLDER", "SUBJECT", "SERIAL", "DAYS LEFT", "SERVED", "NAMES"];
+    let headings = ["HOLDER", "SUBJECT", "ISSUER", "SERIAL", "DAYS LEFT", "SERVED", "NAMES"];
     output::table(&headings, rows.iter().map(row).collect())
 }

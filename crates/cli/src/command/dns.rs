@@ -52,10 +52,10 @@ pub(super) async fn approve(common: &Common, hash: &str) -> Result<ExitCode, Fai
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the error for `dns approve` on a local cluster, which publishes only its own host name.
+/// Returns the error for `dns approve` on a local cluster, which publishes only its own host names.
 pub(super) fn nothing_waits() -> Failure {
     let what =
-        "no deletion is pending: on one machine, only the cluster's own host name is published";
+        "no deletion is pending: on one machine, only the cluster's own host names are published";
     Failure::text(Kind::BadInput, what)
 }
 

@@ -6,6 +6,7 @@ use serde_json::json;
 use vaultyard_certificates::Certificate;
 use vaultyard_model::{Cluster, DnsName};
 use vaultyard_render::kubernetes::optional::front::ignores_secret_changes;
+use vaultyard_runtime::reconcilers::existing_certificate::is_for;
 use vaultyard_runtime::reconcilers::public_certificate::is_shown;
 use vaultyard_target_kubernetes::kind::INGRESS;
 use vaultyard_target_kubernetes::{Api, Reference};
@@ -24,6 +25,7 @@ pub(super) struct LoadBalancer {
     api: Api,
     addresses: HostRecords,
     host: DnsName,
+    additional_hosts: Vec<DnsName>,
     /// The Ingress, if its controller must be prompted to read the Secret again.
     prompted: Option<Reference>,
     /// The serial number of the certificate that is known to be served everywhere.
@@ -38,6 +40,7 @@ impl LoadBalancer {
             api: api.clone(),
             addresses,
             host: cluster.dns.host.clone(),
+            additional_hosts: cluster.dns.additional_hosts.clone(),
             prompted: ignores_secret_changes(cluster).then(ingress),
             served: Mutex::default(),
         }
@@ -56,7 +59,11 @@ impl LoadBalancer {
         }
         let address = https_address(&self.addresses).await?;
         for _ in 0..if is_known { 1 } else { IN_A_ROW } {
-            is_shown(address, &self.host, chain, certificate).await?;
+            // Until the next order, the certificate may lack a host name that was just added.
+            let additional = self.additional_hosts.iter().filter(|it| is_for(certificate, it));
+            for host in [&self.host].into_iter().chain(additional).collect::<Vec<_>>() {
+                is_shown(address, host, chain, certificate).await?;
+            }
         }
         self.served.lock().unwrap_or_else(PoisonError::into_inner).clone_from(serial);
         Ok(())

@@ -9,6 +9,8 @@ use tokio::time::{Instant, sleep_until};
 use vaultyard_dns::plan::Wanted;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Source, SourceKind};
+use vaultyard_model::port::zone::RecordName;
+use vaultyard_runtime::names::host_names;
 use vaultyard_runtime::reconcilers::names::Desired;
 use vaultyard_target_kubernetes::collection::{self, Change};
 use vaultyard_target_kubernetes::{Api, ApiError, Kind};
@@ -99,7 +101,13 @@ pub(super) async fn follow(
         let known = own.borrow_and_update().clone();
         desired.leaving = *leaves.borrow_and_update();
         match if desired.leaving { Ok(Vec::new()) } else { known } {
-            Ok(records) => desired.records.splice(0..0, records).for_each(drop),
+            Ok(records) => {
+                let named = |name: RecordName| {
+                    records.iter().map(move |one| Wanted { name: name.clone(), ..one.clone() })
+                };
+                let own = host_names(&cluster.dns).into_iter().flat_map(named);
+                desired.records.splice(0..0, own).for_each(drop);
+            }
             Err(why) => desired.lacks = Some(why),
         }
         publish.send_if_modified(|last| {
@@ -180,10 +188,14 @@ impl Seen {
             }
             SourceContent::Addresses(_) => Vec::new(),
         };
-        let host = vaultyard_model::port::zone::RecordName::from_host(&cluster.dns.host);
-        // Sources cannot claim the cluster's own host name.
-        let records: Vec<Wanted> =
-            self.objects.values().flat_map(source_records).filter(|one| one.name != host).collect();
+        let hosts = host_names(&cluster.dns);
+        // Sources cannot claim the cluster's own host names.
+        let records: Vec<Wanted> = self
+            .objects
+            .values()
+            .flat_map(source_records)
+            .filter(|one| !hosts.contains(&one.name))
+            .collect();
         Desired { records, lacks: self.lacks.values().next().cloned(), leaving: false }
     }
 

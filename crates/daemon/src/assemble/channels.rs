@@ -9,6 +9,8 @@ use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::holds::Holds;
 use vaultyard_runtime::expiry::Expiries;
 
+use crate::renewal::RenewalRequests;
+
 /// Watch channels, each with one writer and any number of subscribers.
 pub struct Channels {
     /// The latest observation.
@@ -29,6 +31,8 @@ pub struct Channels {
     pub(crate) holds: watch::Sender<Holds>,
     /// The expiry of every certificate, for the metrics.
     pub(crate) expiries: Expiries,
+    /// The requests for a new ACME certificate.
+    pub(crate) renewals: RenewalRequests,
     /// The declared cluster.
     pub(crate) cluster: watch::Sender<Cluster>,
     /// The number of times a document was applied.
@@ -58,7 +62,12 @@ pub(crate) struct DesiredServers {
 }
 
 impl Channels {
-    pub(super) fn new(cluster: Cluster, desired_servers: u8, holds: Holds) -> Self {
+    pub(super) fn new(
+        cluster: Cluster,
+        desired_servers: u8,
+        holds: Holds,
+        renewals: RenewalRequests,
+    ) -> Self {
         Self {
             observed: watch::Sender::new(None),
             status: watch::Sender::new(None),
@@ -69,6 +78,7 @@ impl Channels {
             audit: Deliveries::default(),
             holds: watch::Sender::new(holds),
             expiries: Expiries::default(),
+            renewals,
             cluster: watch::Sender::new(cluster),
             generation: watch::Sender::new(1),
             without_snapshot: watch::Sender::new(None),

@@ -11,13 +11,14 @@ use vaultyard_dns::plan::Wanted;
 use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_engine::rollout::Roller;
 use vaultyard_keys::generate_root::record::RootRecord;
-use vaultyard_model::cluster::{Dns, Existing};
+use vaultyard_model::cluster::Existing;
 use vaultyard_model::port::zone::{RecordKind, RecordName};
 use vaultyard_model::{Layout, ServerName, chain};
 use vaultyard_plan::reconcilers;
 use vaultyard_proxy::Handle;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::http_challenges::HttpChallenges;
+use vaultyard_runtime::names::host_names;
 use vaultyard_runtime::reconcilers::access::{self, ServerClients};
 use vaultyard_runtime::reconcilers::image_policy::ImagePolicyReconciler;
 use vaultyard_runtime::reconcilers::names::Desired;
@@ -148,7 +149,8 @@ fn start_endpoint(
         }) as _),
         _ => None,
     };
-    let records = vec![wanted(&cluster.dns, target_ports.layout())];
+    let hosts = host_names(&cluster.dns).into_iter();
+    let records = hosts.map(|name| wanted(name, target_ports.layout())).collect();
     let ports = EndpointPorts {
         existing,
         store: Arc::new(LocalStore {
@@ -162,9 +164,10 @@ fn start_endpoint(
         }),
         http_solver: &|acme| Arc::new(HttpChallenges::new((address.ip(), acme.http_port).into())),
         desired: watch::channel(Desired { records, ..Desired::default() }).1,
-        // A single name never has enough deletions to need approval.
+        // Deleting the records of host names needs no approval.
         approved: watch::channel(None).1,
         published: channels.published.clone(),
+        renewal: channels.renewals.subscribe(),
         instance: target_ports.prepared.state.instance_id(),
     };
     ports.start(cluster, running)
@@ -218,10 +221,10 @@ fn ports(
 }
 
 /// Returns the DNS record that points to the proxy.
-fn wanted(dns: &Dns, layout: &Layout) -> Wanted {
+fn wanted(name: RecordName, layout: &Layout) -> Wanted {
     let address = layout.proxy.ip();
     Wanted {
-        name: RecordName::from_host(&dns.host),
+        name,
         kind: if address.is_ipv4() { RecordKind::A } else { RecordKind::Aaaa },
         ttl: None,
         values: BTreeSet::from([address.to_string()]),

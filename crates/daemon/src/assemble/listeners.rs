@@ -53,7 +53,7 @@ impl Listeners {
         let counts = registry.sub_registry_with_prefix("vaultyard");
         let pair = target_ports.prepared.proxy.pair().map_err(failed)?;
         let public = Arc::new(Swappable::new(&pair).map_err(failed)?);
-        let by_host = Arc::new(ByHost::new(cluster.dns.host.clone(), public.clone()));
+        let by_host = Arc::new(ByHost::new(&cluster.dns, public.clone()));
         let parts = proxy::Parts {
             listener,
             config: config(cluster, layout, target_ports.certificate_header().parse().ok()),

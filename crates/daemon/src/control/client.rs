@@ -117,6 +117,12 @@ impl Control {
         self.accepted(self.within(PROGRAM_ASKED, asked).await.map_err(failed)?)
     }
 
+    /// Requests a new ACME certificate. `now` identifies the request.
+    pub async fn renew_certificate(&self, now: jiff::Timestamp) -> Result<(), Failure> {
+        let asked = self.ask(Method::POST, api::RENEWAL, Bytes::from(now.to_string()));
+        self.accepted(self.within(PROGRAM_ASKED, asked).await.map_err(failed)?)
+    }
+
     /// Makes the process perform a repair step. There is no timeout, because a step may copy all data.
     pub async fn repair(&self, repair: &api::Repair) -> Result<(), Failure> {
         let body = Bytes::from(serde_json::to_vec(repair).map_err(failed)?);

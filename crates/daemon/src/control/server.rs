@@ -14,7 +14,7 @@ use serde::Serialize;
 use tokio::net::UnixListener;
 use tokio::sync::{mpsc, oneshot, watch};
 use vaultyard_api as api;
-use vaultyard_api::{AUTHORITY, CHANGE, PROGRAM, REPAIR, WAITS, WITHOUT_SNAPSHOT};
+use vaultyard_api::{AUTHORITY, CHANGE, PROGRAM, RENEWAL, REPAIR, WAITS, WITHOUT_SNAPSHOT};
 use vaultyard_certificates::authority::rotation::Asked;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::status;
@@ -24,6 +24,7 @@ use vaultyard_runtime::http1::{NO_ROOM, converse};
 use vaultyard_runtime::system::{self, SystemClock};
 
 use crate::assemble::channels::End;
+use crate::renewal::RenewalRequests;
 use crate::server_repair::Repairer;
 use crate::state::LocalState;
 use crate::{change, prepare, rotation};
@@ -44,6 +45,8 @@ pub(crate) struct Desk {
     pub(crate) authority: Option<LocalState>,
     /// Repairs servers; `None` while nothing runs yet.
     pub(crate) repairer: Option<Repairer>,
+    /// Stores requests for a new ACME certificate; `None` while nothing runs yet.
+    pub(crate) renewals: Option<RenewalRequests>,
     /// The identity of this process.
     pub(crate) program: api::Program,
 }
@@ -89,6 +92,7 @@ pub(crate) async fn serve_until_told_to_stop(listener: &UnixListener) {
         change: None,
         authority: None,
         repairer: None,
+        renewals: None,
         program,
     };
     serve_until(listener, desk, stop_requested).await;
@@ -147,6 +151,10 @@ async fn answer(request: Request<Incoming>, desk: &Desk) -> Response<Full<Bytes>
             Some(known) => replace_authority(request, known, &desk.end).await,
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
         },
+        (&Method::POST, RENEWAL) => match &desk.renewals {
+            Some(renewals) => renew(request, renewals).await,
+            None => plain(StatusCode::SERVICE_UNAVAILABLE),
+        },
         (&Method::POST, REPAIR) => match &desk.repairer {
             Some(repairer) => repair(request, repairer.clone()).await,
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
@@ -203,6 +211,17 @@ async fn replace_authority(
         }
     });
     step.await.unwrap_or_else(|error| refused(&failed(error)))
+}
+
+/// Stores the request for a new ACME certificate.
+async fn renew(request: Request<Incoming>, renewals: &RenewalRequests) -> Response<Full<Bytes>> {
+    let body = Limited::new(request.into_body(), LONGEST_STEP).collect().await;
+    let time = body.ok().and_then(|body| String::from_utf8_lossy(&body.to_bytes()).parse().ok());
+    let Some(time) = time else { return plain(StatusCode::BAD_REQUEST) };
+    match renewals.store(time).await {
+        Ok(()) => plain(StatusCode::ACCEPTED),
+        Err(failure) => refused(&failure),
+    }
 }
 
 /// Performs the requested repair step.

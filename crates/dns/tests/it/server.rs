@@ -21,6 +21,7 @@ fn led_by(ordinal: u8) -> Records {
     let facts = Facts {
         zone: DnsName::new("vault.test").unwrap(),
         host: DnsName::new("vault.vault.test").unwrap(),
+        additional_hosts: Vec::new(),
         dns: "127.0.0.10".parse().unwrap(),
         proxy: at(10),
         servers: (0..3).map(|n| (server(n), at(11 + n))).collect(),

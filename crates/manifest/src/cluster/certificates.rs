@@ -3,7 +3,7 @@
 use vaultyard_model::cluster::{self, ExternalAccount};
 
 use super::optional;
-use crate::document::{Acme, Certificates, Challenge, Existing, Issuer, PrivateCa};
+use crate::document::{Acme, Certificates, Challenge, Existing, Issuer, KeyType, PrivateCa};
 use crate::scalar::Misread;
 
 pub(super) fn certificates(certificates: &Certificates) -> Result<cluster::Certificates, Misread> {
@@ -69,5 +69,12 @@ fn acme(acme: &Acme) -> Result<cluster::Acme, Misread> {
         external_account,
         profile: acme.profile.clone(),
         preferred_chain: acme.preferred_chain.clone(),
+        key_type: acme.key_type.map(|key_type| match key_type {
+            KeyType::EcdsaP256 => cluster::KeyType::EcdsaP256,
+            KeyType::EcdsaP384 => cluster::KeyType::EcdsaP384,
+            KeyType::Rsa2048 => cluster::KeyType::Rsa2048,
+            KeyType::Rsa3072 => cluster::KeyType::Rsa3072,
+            KeyType::Rsa4096 => cluster::KeyType::Rsa4096,
+        }),
     })
 }

@@ -20,7 +20,8 @@ pub(super) fn dns(dns: &Dns, name: &ClusterName) -> Result<cluster::Dns, Misread
     let ownership = ownership(&dns.ownership, name)?;
     let provider = provider(&dns.provider)?;
     let sources = dns.sources.iter().map(source).collect::<Result<_, _>>()?;
-    Ok(cluster::Dns { zone, host, provider, policy, ownership, sources })
+    let additional_hosts = values(&dns.additional_hosts)?;
+    Ok(cluster::Dns { zone, host, additional_hosts, provider, policy, ownership, sources })
 }
 
 fn source(source: &Source) -> Result<cluster::Source, Misread> {

@@ -93,7 +93,7 @@ impl Default for Issuer {
 pub(crate) struct Acme {
     /// The ACME directory URL.
     pub(crate) directory: FormattedString<Page>,
-    /// The contact address for certificate expiry notices.
+    /// The contact address of the ACME account. Do not rely on it for expiry warnings: Let's Encrypt sends none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "none"))]
     pub(crate) email: Option<String>,
@@ -120,6 +120,30 @@ pub(crate) struct Acme {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the first chain offered"))]
     pub(crate) preferred_chain: Option<String>,
+    /// The type of the certificate's private key. The roles of an OpenBao or Vault ACME server require RSA by default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "ecdsa-p256"))]
+    pub(crate) key_type: Option<KeyType>,
+}
+
+/// The algorithm and size of a private key.
+#[derive(Debug, Clone, Copy, Deserialize, Serialize, JsonSchema)]
+pub(crate) enum KeyType {
+    /// ECDSA on the curve P-256.
+    #[serde(rename = "ecdsa-p256")]
+    EcdsaP256,
+    /// ECDSA on the curve P-384.
+    #[serde(rename = "ecdsa-p384")]
+    EcdsaP384,
+    /// RSA with 2048 bits.
+    #[serde(rename = "rsa-2048")]
+    Rsa2048,
+    /// RSA with 3072 bits.
+    #[serde(rename = "rsa-3072")]
+    Rsa3072,
+    /// RSA with 4096 bits.
+    #[serde(rename = "rsa-4096")]
+    Rsa4096,
 }
 
 impl Default for Acme {
@@ -133,6 +157,7 @@ impl Default for Acme {
             external_account: None,
             profile: None,
             preferred_chain: None,
+            key_type: None,
         }
     }
 }

@@ -20,6 +20,11 @@ pub(crate) struct Dns {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the cluster name, followed by the zone"))]
     pub(crate) host: Option<FormattedString<DnsName>>,
+    /// Up to 15 further host names that clients use. Like `host`, each is in the certificate and gets a DNS record and
+    /// a route. With an external `provider`, they must be in `zone`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 15), extend("x-vaultyard-default" = "none"))]
+    pub(crate) additional_hosts: Vec<FormattedString<DnsName>>,
     /// The DNS provider that hosts the zone.
     pub(crate) provider: Provider,
     /// Which DNS changes are applied automatically.
@@ -70,6 +75,7 @@ impl Default for Dns {
         Self {
             zone: FormattedString::new("vault.test"),
             host: None,
+            additional_hosts: Vec::new(),
             provider: Provider::default(),
             policy: DnsPolicy::UpsertOnly,
             ownership: Ownership::default(),

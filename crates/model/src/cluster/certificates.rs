@@ -199,6 +199,38 @@ pub struct Acme {
     pub profile: Option<String>,
     /// The common name of the preferred root, if the server offers several chains.
     pub preferred_chain: Option<String>,
+    /// The type of the certificate's key. With `None`, new keys have the default type, and an imported certificate
+    /// may have any.
+    pub key_type: Option<KeyType>,
+}
+
+/// The algorithm and size of a private key.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum KeyType {
+    /// ECDSA on the curve P-256.
+    #[default]
+    EcdsaP256,
+    /// ECDSA on the curve P-384.
+    EcdsaP384,
+    /// RSA with 2048 bits.
+    Rsa2048,
+    /// RSA with 3072 bits.
+    Rsa3072,
+    /// RSA with 4096 bits.
+    Rsa4096,
+}
+
+impl KeyType {
+    /// Returns the name that the document uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::EcdsaP256 => "ecdsa-p256",
+            Self::EcdsaP384 => "ecdsa-p384",
+            Self::Rsa2048 => "rsa-2048",
+            Self::Rsa3072 => "rsa-3072",
+            Self::Rsa4096 => "rsa-4096",
+        }
+    }
 }
 
 /// An ACME challenge type.

@@ -14,6 +14,8 @@ pub struct Dns {
     pub zone: DnsName,
     /// The host name that clients use, within `zone`.
     pub host: DnsName,
+    /// Further host names that clients use. With an external provider, they are within `zone`.
+    pub additional_hosts: Vec<DnsName>,
     /// The provider that hosts the zone.
     pub provider: DnsProvider,
     /// Which changes are applied automatically.
@@ -22,6 +24,18 @@ pub struct Dns {
     pub ownership: Ownership,
     /// Additional Kubernetes objects to publish records for.
     pub sources: Vec<Source>,
+}
+
+impl Dns {
+    /// Returns all host names that clients use, starting with `host`.
+    pub fn hosts(&self) -> Vec<DnsName> {
+        [&self.host].into_iter().chain(&self.additional_hosts).cloned().collect()
+    }
+
+    /// Formats all host names for a message.
+    pub fn listed_hosts(&self) -> String {
+        self.hosts().iter().map(DnsName::as_str).collect::<Vec<_>>().join(", ")
+    }
 }
 
 /// Kubernetes objects to publish DNS records for.

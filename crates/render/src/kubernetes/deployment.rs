@@ -138,8 +138,11 @@ fn proxy_configuration_hash(cluster: &Cluster) -> String {
     let front = if cluster.front_ends_tls() { " https-only" } else { "" };
     let forwards = servers.software.takes_certificates(&servers.version);
     let certificates = if forwards { "" } else { " no-certificates" };
+    // These host names get the public certificate.
+    let hosts = shows_public_certificate(cluster).then(|| cluster.dns.listed_hosts());
+    let hosts = hosts.unwrap_or_default();
     hash(&format!(
-        "{name} {namespace} {} {:?}{front}{certificates}",
+        "{name} {namespace} {} {:?}{front}{certificates}{hosts}",
         servers.replicas.count(),
         ingress.proxy
     ))

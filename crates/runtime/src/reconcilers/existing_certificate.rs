@@ -38,6 +38,8 @@ pub trait Existing: Send + Sync {
 pub struct ExistingCertificate {
     /// The host name that clients connect to.
     pub host: DnsName,
+    /// Further host names that the certificate must cover.
+    pub additional_hosts: Vec<DnsName>,
     /// The source of the certificate.
     pub of: Arc<dyn Existing>,
     /// The last served certificate, for `status`.
@@ -89,6 +91,12 @@ impl ExistingCertificate {
         }
         let shown = self.of.shown(&chain, &certificate).await;
         shown.map_err(|reason| Waiting { reason, stuck: false })?;
+        // The certificate is served for the other names meanwhile.
+        if let Some(host) = self.additional_hosts.iter().find(|it| !is_for(&certificate, it)) {
+            return Err(stuck(format!(
+                "the certificate does not cover {host}; replace it, or remove that name from spec.dns.additionalHosts"
+            )));
+        }
         self.served =
             Some(format!("{}, valid until {}", certificate.issuer, certificate.not_after));
         Ok(())
@@ -96,7 +104,7 @@ impl ExistingCertificate {
 }
 
 /// Returns whether the certificate covers `host`, exactly or with a wildcard for the first label.
-fn is_for(certificate: &Certificate, host: &DnsName) -> bool {
+pub fn is_for(certificate: &Certificate, host: &DnsName) -> bool {
     let wildcard = host.as_str().split_once('.').map(|(_, rest)| format!("*.{rest}"));
     certificate.sans.iter().any(|san| match san {
         San::Dns(name) => *name == host.as_str() || Some(name) == wildcard.as_ref(),

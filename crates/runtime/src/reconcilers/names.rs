@@ -11,13 +11,14 @@ use jiff::Timestamp;
 use tokio::sync::watch;
 use vaultyard_api::{Answered, Published, Record};
 use vaultyard_dns::client::name_servers::{Answer, NameServers};
-use vaultyard_dns::plan::{DEFAULT_TTL, Instance, Present, Rules, Step, Wanted, plan};
+use vaultyard_dns::plan::{DEFAULT_TTL, Instance, Present, Rules, Step, Wanted};
 use vaultyard_dns::registry::Naming;
 use vaultyard_model::cluster::DnsPolicy;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::port::zone::{DnsZone, RecordKind, RecordName, RecordSet, ZoneError};
 
 use super::After;
+use crate::names::plan_for_hosts;
 
 /// The poll interval while healthy. A poll queries the zone's serial number and each record.
 const IDLE_INTERVAL: Duration = Duration::from_secs(30);
@@ -50,8 +51,8 @@ pub struct Names {
     pub servers: NameServers,
     /// The desired records.
     pub desired: watch::Receiver<Desired>,
-    /// The cluster's host name. Only problems with this name affect the cluster's status.
-    pub host: RecordName,
+    /// The cluster's host names. Only problems with these names affect the cluster's status.
+    pub hosts: Vec<RecordName>,
     /// The owner id.
     pub owner: String,
     /// This cluster's instance among those with that owner id.
@@ -104,7 +105,9 @@ impl Reconciler for Names {
         let is_wrong = |row: &Record| row.published.as_ref().is_some_and(|it| it.error.is_some());
         let next =
             if waiting.is_some() || rows.iter().any(is_wrong) { BUSY } else { IDLE_INTERVAL };
-        rows.sort_by_key(|row| (row.name != self.host.as_str(), !is_wrong(row)));
+        rows.sort_by_key(|row| {
+            (self.hosts.iter().all(|it| row.name != it.as_str()), !is_wrong(row))
+        });
         rows.truncate(MAX_REPORTED);
         self.records_tx.send_if_modified(|last| {
             let news = *last != rows;
@@ -145,7 +148,7 @@ impl Names {
         let Desired { mut records, lacks, leaving } = self.desired.borrow_and_update().clone();
         let early = self.after.lacks();
         let mut waiting = early.clone().or(lacks.map(waits));
-        let is_own = |one: &Wanted| one.name == self.host;
+        let is_own = |one: &Wanted| self.hosts.contains(&one.name);
         if let Some(early) = &early {
             let own = records.extract_if(.., |one| is_own(one));
             rows.extend(own.map(|one| row(&one, None, Err(early.reason.clone()))));
@@ -161,8 +164,10 @@ impl Names {
                 let all = records.iter().map(|one| row(one, None, Err(error.to_string())));
                 rows.extend(all);
                 // The record may still exist although it should be deleted.
-                if rows.iter().all(|row| row.name != self.host.as_str()) {
-                    rows.push(unwanted(&self.host, RecordKind::A, None, error.to_string()));
+                for host in &self.hosts {
+                    if rows.iter().all(|row| row.name != host.as_str()) {
+                        rows.push(unwanted(host, RecordKind::A, None, error.to_string()));
+                    }
                 }
                 return Err(said(error));
             }
@@ -177,7 +182,7 @@ impl Names {
             naming,
             approved: approved.as_deref(),
         };
-        let plan = plan(&found, &records, &rules);
+        let plan = plan_for_hosts(&found, &records, &rules, &self.hosts);
         let mut refused = BTreeMap::new();
         for step in &plan.steps {
             // One failing change does not block the others.
@@ -341,27 +346,49 @@ mod tests {
         }
     }
 
-    #[tokio::test]
-    async fn a_record_that_the_policy_retains_is_reported_and_blocks_nothing() {
+    fn reconciler(records: Vec<Wanted>, policy: DnsPolicy) -> (watch::Sender<Desired>, Names) {
         let zone: Arc<dyn DnsZone> = Arc::new(FakeZone::default());
-        let below = DnsName::new("example.com").unwrap();
-        let (host, other) = (wanted("vault.example.com"), wanted("other.example.com"));
-        let records = vec![host.clone(), other.clone()];
+        let (below, host) = (DnsName::new("example.com").unwrap(), records[0].clone());
         let (desired, seen) = watch::channel(Desired { records, ..Desired::default() });
-        let mut names = Names {
+        let names = Names {
             instance: Instance { id: "one".to_owned(), trusts_owner_id: true, leaving: false },
             servers: NameServers { zone: zone.clone(), first: None, listed: Vec::new(), below },
             zone,
             desired: seen,
-            host: host.name.clone(),
+            hosts: vec![host.name.clone()],
             owner: "vault".to_owned(),
-            policy: DnsPolicy::UpsertOnly,
+            policy,
             naming: Naming::default(),
             approved: watch::channel(None).1,
             after: After::NOTHING,
             records_tx: watch::channel(Vec::new()).0,
             before: Before::default(),
         };
+        (desired, names)
+    }
+
+    #[tokio::test]
+    async fn removing_many_host_names_needs_no_approval_unlike_other_records() {
+        for (resource, needs_approval) in [("test", false), ("ingress/shop/shop", true)] {
+            let host = wanted("vault.example.com");
+            let more = (0..8).map(|it| wanted(&format!("name-{it}.example.com")));
+            let more = more.map(|it| Wanted { resource: resource.to_owned(), ..it });
+            let records = [host.clone()].into_iter().chain(more).collect();
+            let (desired, mut names) = reconciler(records, DnsPolicy::Sync);
+            names.reconcile(Timestamp::UNIX_EPOCH).await;
+            desired.send_replace(Desired { records: vec![host], ..Desired::default() });
+            let waiting = names.reconcile(Timestamp::UNIX_EPOCH).await.waiting;
+            assert_eq!(waiting.is_some(), needs_approval, "{waiting:?}");
+            let left = names.zone.records().await.unwrap();
+            assert_eq!(left.iter().any(|it| it.name.as_str().contains("name-")), needs_approval);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_record_that_the_policy_retains_is_reported_and_blocks_nothing() {
+        let (host, other) = (wanted("vault.example.com"), wanted("other.example.com"));
+        let records = vec![host.clone(), other.clone()];
+        let (desired, mut names) = reconciler(records, DnsPolicy::UpsertOnly);
         assert_eq!(names.reconcile(Timestamp::UNIX_EPOCH).await.did, Some("changed"));
         desired.send_replace(Desired { records: vec![host], ..Desired::default() });
         assert_eq!(names.reconcile(Timestamp::UNIX_EPOCH).await.waiting, None);

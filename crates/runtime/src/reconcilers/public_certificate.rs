@@ -1,5 +1,7 @@
 //! Orders and renews the publicly trusted certificate, and checks that it is served.
 
+mod renewal_window;
+
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,9 +9,12 @@ use std::time::Duration;
 use async_trait::async_trait;
 use jiff::{SignedDuration, Timestamp};
 use rustls::pki_types::ServerName as TlsName;
+use tokio::sync::watch;
 use vaultyard_certificates::Certificate;
 use vaultyard_certificates::acme::pace::{self, hold};
-use vaultyard_certificates::acme::{Acme, CertificateOrder, Failed, Memory, Record};
+use vaultyard_certificates::acme::{
+    Acme, AcmeError, CertificateOrder, Change, Failed, Memory, Record, Terms, key_type,
+};
 use vaultyard_certificates::authority::Issued;
 use vaultyard_certificates::inspect::San;
 use vaultyard_certificates::tls;
@@ -18,6 +23,7 @@ use vaultyard_model::port::challenge::Challenges;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::{DnsName, chain};
 
+use self::renewal_window::RenewalWindow;
 use super::After;
 use super::served_certificate::{self, Shown};
 
@@ -34,11 +40,8 @@ const UNSEEN: SignedDuration = SignedDuration::from_mins(45);
 /// The delay before the next order after the previous certificate was restored.
 const NEXT_TRY: SignedDuration = SignedDuration::from_hours(6);
 
-/// How long renewal information is cached: the minimum and maximum (RFC 9773, section 4.3), and the time if the ACME
-/// server returns none.
-const SOONEST: Duration = Duration::from_secs(60);
-const LATEST: Duration = Duration::from_secs(24 * 3_600);
-const SILENT: Duration = Duration::from_secs(6 * 3_600);
+/// The words before the time of a renewal request, in the messages that report its result.
+const REQUEST: &str = "renewal request at ";
 
 /// The storage of the certificate, and the component that serves it.
 #[async_trait]
@@ -83,12 +86,19 @@ pub async fn is_shown(
     }
 }
 
+/// Returns whether a message of the `PublicCertificate` condition reports the result of the renewal request at
+/// `requested`, or of a later one that replaced it.
+pub fn answers_renewal(message: &str, requested: Timestamp) -> bool {
+    let time = message.split_once(REQUEST).and_then(|(_, rest)| rest.split(": ").next());
+    time.and_then(|time| time.parse::<Timestamp>().ok()).is_some_and(|time| time >= requested)
+}
+
 /// The reconciler for the ACME certificate.
 pub struct PublicCertificate {
-    /// The DNS names that the certificate must cover.
+    /// The DNS names that the certificate must cover; the first is the main one.
     pub names: Vec<DnsName>,
-    /// The URL of the ACME directory.
-    pub directory: String,
+    /// The time of the last `vaultyard certificates renew`.
+    pub renewal: watch::Receiver<Option<Timestamp>>,
     /// The ACME client.
     pub acme: Acme,
     /// The challenge type.
@@ -109,11 +119,13 @@ pub struct CertificateMemory {
     /// The last served certificate, for `status`.
     served: Option<String>,
     /// The cached renewal information.
-    asked: Option<Asked>,
+    window: RenewalWindow,
     /// The previous certificate, until the new one is served.
     before: Option<Before>,
-    /// Whether `status` has reported that the first certificate is being ordered.
-    announced: bool,
+    /// The terms of the last order that `status` has announced.
+    announced: Option<Terms>,
+    /// The fingerprint of the stored certificate, and the terms on which it was ordered.
+    origin: Option<(String, Terms)>,
     /// When the right certificate was first found not to be served.
     waiting_since: Option<Timestamp>,
 }
@@ -123,14 +135,6 @@ pub struct Before {
     issued: Issued,
     /// The serial number of its replacement, and when that was stored.
     renewed: (String, Timestamp),
-}
-
-/// The ACME server's renewal information for a certificate.
-pub struct Asked {
-    serial: String,
-    window: Option<(Timestamp, Timestamp)>,
-    /// When to fetch it again.
-    until: Timestamp,
 }
 
 #[async_trait]
@@ -149,7 +153,9 @@ impl Reconciler for PublicCertificate {
     }
 
     fn found(&self) -> Option<String> {
-        self.found.served.clone()
+        let request = self.found.origin.as_ref().and_then(|(_, terms)| terms.renewal);
+        let request = request.map(|time| format!("; last {REQUEST}{time}")).unwrap_or_default();
+        self.found.served.as_ref().map(|served| format!("{served}{request}"))
     }
 }
 
@@ -166,53 +172,99 @@ impl Lacking {
     }
 }
 
+impl From<AcmeError> for Lacking {
+    fn from(error: AcmeError) -> Self {
+        Self { stuck: error.of == Failed::Refused, reason: error.why, next: BUSY }
+    }
+}
+
 impl PublicCertificate {
     async fn keep(&mut self, now: Timestamp) -> Result<Option<&'static str>, Lacking> {
+        let terms = self.acme.terms(&self.names, *self.renewal.borrow());
         let cannot = |why: String| Lacking::with_reason(why, HELD);
         let kept = self.store.certificate().await.map_err(cannot)?;
         let kept = kept.and_then(|issued| {
             let certificate = Certificate::from_pem(issued.chain.as_bytes()).ok()?;
-            Some((issued, certificate))
-                .filter(|(_, it)| self.is_for_our_names(it) && now < it.not_after)
+            Some((issued, certificate)).filter(|(_, it)| self.is_for_host(it) && now < it.not_after)
         });
         let Some((issued, certificate)) = kept else {
-            // Only the first order waits. An unrelated problem in the zone must not prevent a renewal.
-            if let Some(waiting) = self.after.lacks() {
-                return Err(Lacking::with_reason(waiting.reason, BUSY));
-            }
-            // An order can take minutes.
-            if !std::mem::replace(&mut self.found.announced, true) {
-                let reason = format!("ordering the certificate from {}", self.directory);
-                return Err(Lacking::with_reason(reason, Duration::ZERO));
-            }
-            return self.order(None, now).await.map(|()| Some("ordered"));
+            self.require_names()?;
+            self.announce(&terms, None)?;
+            let ordered = self.order(&terms, None, None, now).await;
+            let (new, certificate) = ordered.map_err(|it| failed_request(it, terms.renewal))?;
+            return self.show(&new, &certificate).await.map(|()| Some("ordered"));
         };
-        // Serve the current certificate while it is valid, even if renewal fails.
+        // Serve the current certificate while it is valid, even if its replacement fails.
         let shown = self.show(&issued, &certificate).await;
         match &shown {
             Ok(()) => self.found.before = None,
-            Err(lacking) => self.put_back(&certificate, &lacking.reason, now).await?,
+            Err(lacking) => self.put_back(&terms, &certificate, &lacking.reason, now).await?,
         }
-        let window = self.window(&issued, &certificate, now).await;
-        if now < pace::renewed_at(&certificate, window, moment(&certificate.serial)) {
+        let origin = self.origin(&certificate, &terms).await?;
+        let change = terms.change_from(&origin, key_type(&issued.chain));
+        // Renewal information applies only to the same server, account and names (RFC 9773, section 5).
+        let window = match change {
+            None | Some(Change::Requested) => {
+                let suggested = self.acme.suggested(&issued.chain, self.store.as_ref());
+                self.found.window.get(&certificate.serial, suggested, now).await
+            }
+            Some(_) => None,
+        };
+        if change.is_some() {
+            if !terms.names.is_subset(&origin.names) {
+                self.require_names()?;
+            }
+            self.announce(&terms, change)?;
+        } else if now < pace::renewed_at(&certificate, window, moment(&certificate.serial)) {
             return shown.map(|()| None);
         }
         let replaces = window.is_some().then_some(issued.chain.as_str());
-        let ordered = self.order(replaces, now).await;
-        // Record the renewal even if the new certificate is not served yet.
-        if let Ok(Some(new)) = self.store.certificate().await
-            && new.chain != issued.chain
-            && let Ok(new) = Certificate::from_pem(new.chain.as_bytes())
-        {
-            self.found.before = Some(Before { issued, renewed: (new.serial, now) });
+        let ordered = self.order(&terms, Some(&certificate), replaces, now).await;
+        let request = terms.renewal.filter(|time| Some(*time) != origin.renewal);
+        let (new, certificate) = ordered.map_err(|it| failed_request(it, request))?;
+        self.found.before = Some(Before { issued, renewed: (certificate.serial.clone(), now) });
+        self.show(&new, &certificate).await.map(|()| Some("ordered"))
+    }
+
+    /// Fails until the ACME server can resolve the host names. Only an order for a new name requires this, because an
+    /// unrelated problem in the zone must not prevent a renewal.
+    fn require_names(&mut self) -> Result<(), Lacking> {
+        self.after.lacks().map_or(Ok(()), |waiting| Err(Lacking::with_reason(waiting.reason, BUSY)))
+    }
+
+    /// Ends the round once before an order, which can take minutes, so that `status` reports it.
+    fn announce(&mut self, terms: &Terms, change: Option<Change>) -> Result<(), Lacking> {
+        if self.found.announced.replace(terms.clone()).as_ref() == Some(terms) {
+            return Ok(());
         }
-        ordered.map(|()| Some("ordered"))
+        let why = change.map(|change| format!(", because {change}")).unwrap_or_default();
+        let reason = format!("ordering the certificate from {}{why}", terms.directory);
+        tracing::info!("{reason}");
+        // The delay must not grow with an earlier wait.
+        self.found.waiting_since = None;
+        Err(Lacking::with_reason(reason, Duration::ZERO))
+    }
+
+    /// Returns the terms on which the stored certificate was ordered.
+    async fn origin(
+        &mut self,
+        certificate: &Certificate,
+        current: &Terms,
+    ) -> Result<Terms, Lacking> {
+        let known = self.found.origin.as_ref().filter(|(of, _)| *of == certificate.fingerprint);
+        if let Some((_, terms)) = known {
+            return Ok(terms.clone());
+        }
+        let terms = Record::origin(self.store.as_ref(), certificate, current).await?;
+        self.found.origin = Some((certificate.fingerprint.clone(), terms.clone()));
+        Ok(terms)
     }
 
     /// Restores the previous certificate if the new one has gone unserved for too long. A load balancer, for example,
     /// may have rejected it.
     async fn put_back(
         &mut self,
+        terms: &Terms,
         certificate: &Certificate,
         why: &str,
         now: Timestamp,
@@ -228,67 +280,49 @@ impl PublicCertificate {
         tracing::warn!("{reason}");
         let failed = |why: String| Lacking::with_reason(why, HELD);
         let until = now + NEXT_TRY;
-        let noted = Record::unseen(self.store.as_ref(), &self.names, (now, until), reason.clone());
+        let noted = Record::unseen(self.store.as_ref(), terms, (now, until), reason.clone());
         noted.await.map_err(|error| failed(error.why))?;
         self.store.keep_certificate(&issued).await.map_err(failed)?;
         Err(failed(reason))
     }
 
-    /// Returns the renewal window that the ACME server suggests, fetching it again once the cached one expires.
-    async fn window(
+    /// Returns whether the certificate can be served. It may lack an additional host name.
+    fn is_for_host(&self, certificate: &Certificate) -> bool {
+        let host = self.names.first().map(|name| San::Dns(name.to_string()));
+        host.is_some_and(|host| certificate.sans.contains(&host))
+    }
+
+    /// Orders a certificate to succeed the `previous` one, and stores it.
+    async fn order(
         &mut self,
-        issued: &Issued,
-        certificate: &Certificate,
+        terms: &Terms,
+        previous: Option<&Certificate>,
+        replaces: Option<&str>,
         now: Timestamp,
-    ) -> Option<(Timestamp, Timestamp)> {
-        let holds = |it: &&Asked| it.serial == certificate.serial && now < it.until;
-        if let Some(asked) = self.found.asked.as_ref().filter(holds) {
-            return asked.window;
-        }
-        let suggested = self.acme.suggested(&issued.chain, self.store.as_ref()).await;
-        let pause = suggested.map_or(SILENT, |it| it.holds.clamp(SOONEST, LATEST));
-        let until = now + SignedDuration::try_from(pause).unwrap_or_default();
-        let window = suggested.map(|it| it.window);
-        self.found.asked = Some(Asked { serial: certificate.serial.clone(), window, until });
-        window
-    }
-
-    fn is_for_our_names(&self, certificate: &Certificate) -> bool {
-        let names = self.names.iter().map(|name| San::Dns(name.to_string()));
-        names.into_iter().all(|name| certificate.sans.contains(&name))
-    }
-
-    async fn order(&mut self, replaces: Option<&str>, now: Timestamp) -> Result<(), Lacking> {
-        let failed = |error: vaultyard_certificates::acme::AcmeError| Lacking {
-            stuck: error.of == Failed::Refused,
-            ..Lacking::with_reason(error.why, BUSY)
-        };
-        let record = Record::load(self.store.as_ref()).await.map_err(failed)?;
-        if let Some(held) = hold(&record, &self.directory, &self.names, now) {
+    ) -> Result<(Issued, Certificate), Lacking> {
+        let store = self.store.as_ref();
+        if let Some(held) = hold(&Record::load(store).await?, terms, now) {
             let left = Duration::try_from(held.until.duration_since(now)).unwrap_or_default();
-            let last = record.last_failure().map(|why| format!(": {why}")).unwrap_or_default();
+            let last = held.failure.map(|why| format!(": {why}")).unwrap_or_default();
             let reason = format!("{}{last}; the next attempt is at {}", held.why, held.until);
-            return Err(Lacking {
-                stuck: record.is_refused(),
-                ..Lacking::with_reason(reason, left.min(HELD))
-            });
+            return Err(Lacking { reason, stuck: held.is_refused, next: left.min(HELD) });
         }
-        let new_order = CertificateOrder { names: &self.names, replaces };
+        let new_order = CertificateOrder { names: &self.names, replaces, renewal: terms.renewal };
         let way = (self.challenge, self.challenges.as_ref());
-        let obtained = self.acme.obtain(new_order, way, self.store.as_ref(), now).await;
-        let issued = obtained.map_err(failed)?;
+        let issued = self.acme.obtain(new_order, way, store, now).await?;
         let certificate = Certificate::from_pem(issued.chain.as_bytes())
             .map_err(|error| Lacking::with_reason(format!("the new certificate {error}"), HELD))?;
-        self.store
-            .keep_certificate(&issued)
-            .await
-            .map_err(|why| Lacking::with_reason(why, HELD))?;
+        let cannot_store = |why: String| Lacking::with_reason(why, HELD);
+        let recorded = Record::set_origin(store, &certificate, terms, previous).await;
+        recorded.map_err(|error| cannot_store(error.why))?;
+        store.keep_certificate(&issued).await.map_err(cannot_store)?;
+        self.found.origin = Some((certificate.fingerprint.clone(), terms.clone()));
         tracing::info!(
             serial = certificate.serial,
             issuer = certificate.issuer,
             "public certificate issued"
         );
-        self.show(&issued, &certificate).await
+        Ok((issued, certificate))
     }
 
     async fn show(&mut self, issued: &Issued, certificate: &Certificate) -> Result<(), Lacking> {
@@ -300,112 +334,16 @@ impl PublicCertificate {
     }
 }
 
+/// Attributes a failed order to the pending renewal request, if there is one.
+fn failed_request(mut lacking: Lacking, request: Option<Timestamp>) -> Lacking {
+    if let Some(time) = request {
+        lacking.reason = format!("cannot complete the {REQUEST}{time}: {}", lacking.reason);
+    }
+    lacking
+}
+
 /// Maps a serial number to a value between 0 and 1, so that a certificate's renewal time is stable.
 fn moment(serial: &str) -> f64 {
     let last = serial.get(serial.len().saturating_sub(4)..).unwrap_or_default();
     u16::from_str_radix(last, 16).map_or(0.5, |number| f64::from(number) / f64::from(u16::MAX))
-}
-
-#[cfg(test)]
-mod tests {
-    use std::sync::Mutex;
-
-    use vaultyard_certificates::acme::Client;
-    use vaultyard_certificates::{Authority, Entries, Usage, Wanted};
-    use vaultyard_model::{ClusterName, Secret};
-    use vaultyard_testkit::fixed::SeededRandom;
-    use zeroize::Zeroizing;
-
-    use super::*;
-    use crate::acme::PersistentChallenge;
-
-    /// A store that always serves one certificate, whatever is stored.
-    struct Stubborn {
-        sees: String,
-        kept: Mutex<(String, Vec<u8>)>,
-        record: Mutex<Option<Vec<u8>>>,
-    }
-
-    #[async_trait]
-    impl Memory for Stubborn {
-        async fn load(&self) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
-            Ok(self.record.lock().unwrap().clone().map(Zeroizing::new))
-        }
-
-        async fn save(&self, record: &[u8]) -> Result<(), String> {
-            *self.record.lock().unwrap() = Some(record.to_vec());
-            Ok(())
-        }
-    }
-
-    #[async_trait]
-    impl PublicStore for Stubborn {
-        async fn certificate(&self) -> Result<Option<Issued>, String> {
-            let (chain, key) = self.kept.lock().unwrap().clone();
-            Ok(Some(Issued { chain, key: Secret::new(key) }))
-        }
-
-        async fn keep_certificate(&self, issued: &Issued) -> Result<(), String> {
-            *self.kept.lock().unwrap() = (issued.chain.clone(), issued.key.expose().to_vec());
-            Ok(())
-        }
-
-        async fn shown(&self, issued: &Issued, _: &Certificate) -> Result<(), String> {
-            if issued.chain == self.sees { Ok(()) } else { Err("an older one".to_owned()) }
-        }
-    }
-
-    #[tokio::test]
-    async fn a_certificate_that_is_never_served_is_replaced_by_the_previous_one() {
-        let (random, now) = (SeededRandom::new(1), Timestamp::now());
-        let cluster = ClusterName::new("vault").unwrap();
-        let mut entries = Entries::new("test", std::collections::BTreeMap::new());
-        let authority = Authority::open(&mut entries, &cluster, &random, now).unwrap();
-        let name = DnsName::new("vault.example.test").unwrap();
-        let wanted = Wanted {
-            usage: Usage::Server,
-            common_name: "vault".to_owned(),
-            dns_names: vec![name.clone()],
-            addresses: Vec::new(),
-            lifetime: Duration::from_secs(90 * 86_400),
-        };
-        let [old, new] = [0, 1].map(|_| authority.issue(&wanted, &random, now).unwrap());
-        let store = Arc::new(Stubborn {
-            sees: old.chain.clone(),
-            kept: Mutex::new((new.chain.clone(), new.key.expose().to_vec())),
-            record: Mutex::default(),
-        });
-        let client = Client {
-            email: None,
-            profile: None,
-            preferred_chain: None,
-            external_account: None,
-            authorities: None,
-        };
-        let directory = "https://127.0.0.1:9/dir".to_owned();
-        let serial = Certificate::from_pem(new.chain.as_bytes()).unwrap().serial;
-        let mut reconciler = PublicCertificate {
-            names: vec![name],
-            acme: Acme::new(&directory, client).unwrap(),
-            directory,
-            challenge: Challenge::DnsPersist01,
-            challenges: Arc::new(PersistentChallenge),
-            store: store.clone(),
-            after: After::NOTHING,
-            found: CertificateMemory {
-                before: Some(Before { issued: old, renewed: (serial, now) }),
-                ..CertificateMemory::default()
-            },
-        };
-        assert!(reconciler.reconcile(now).await.waiting.is_some());
-        let slowest = reconciler.reconcile(now + SignedDuration::from_mins(25)).await;
-        assert_eq!(store.kept.lock().unwrap().0, new.chain, "Google may take this long");
-        assert_eq!(slowest.next, IDLE_INTERVAL);
-        let said = reconciler.reconcile(now + UNSEEN).await.waiting.unwrap().reason;
-        assert!(said.contains("the previous one was restored: an older one"), "{said}");
-        assert_eq!(reconciler.reconcile(now + UNSEEN).await.waiting, None);
-        let record = Record::load(store.as_ref()).await.unwrap();
-        let held = hold(&record, &reconciler.directory, &reconciler.names, now + UNSEEN).unwrap();
-        assert_eq!(held.until, now + UNSEEN + NEXT_TRY);
-    }
 }

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use jiff::Timestamp;
 use tokio::sync::watch;
 use vaultyard_api::Record;
 use vaultyard_engine::reconcile_loop::Running;
@@ -10,7 +11,6 @@ use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Acme, Challenge};
 use vaultyard_model::port::challenge::Challenges;
 use vaultyard_model::port::reconciler::Report;
-use vaultyard_model::port::zone::RecordName;
 use vaultyard_plan::reconcilers::{NAMES, PUBLIC_CERTIFICATE};
 
 use super::existing_certificate::{Existing, ExistingCertificate};
@@ -28,6 +28,8 @@ pub struct EndpointPorts<'a> {
     pub existing: Option<Arc<dyn Existing>>,
     /// Stores and serves a certificate that is issued through ACME.
     pub store: Arc<dyn PublicStore>,
+    /// The time of the last `vaultyard certificates renew`, which identifies that request.
+    pub renewal: watch::Receiver<Option<Timestamp>>,
     /// Returns the solver for HTTP-01 challenges.
     pub http_solver: &'a dyn Fn(&Acme) -> Arc<dyn Challenges>,
     /// The desired DNS records.
@@ -72,7 +74,7 @@ impl EndpointPorts<'_> {
             zone,
             servers,
             desired: self.desired.clone(),
-            host: RecordName::from_host(&dns.host),
+            hosts: names::host_names(dns),
             approved: self.approved.clone(),
             owner: dns.ownership.id.clone(),
             instance: names::instance(&dns.ownership, self.instance.clone()),
@@ -92,9 +94,10 @@ impl EndpointPorts<'_> {
         after: After,
         running: &mut Running,
     ) -> Result<Option<watch::Receiver<Report>>, Failure> {
-        let host = cluster.dns.host.clone();
         if let Some(of) = self.existing.clone() {
-            let reconciler = ExistingCertificate { host, of, served: None };
+            let (host, additional_hosts) =
+                (cluster.dns.host.clone(), cluster.dns.additional_hosts.clone());
+            let reconciler = ExistingCertificate { host, additional_hosts, of, served: None };
             return Ok(Some(running.start(&PUBLIC_CERTIFICATE, None, reconciler, never())));
         }
         let Some(acme) = cluster.acme() else { return Ok(None) };
@@ -108,8 +111,8 @@ impl EndpointPorts<'_> {
             }
         };
         let reconciler = PublicCertificate {
-            names: vec![host],
-            directory: acme.directory.as_str().to_owned(),
+            names: cluster.dns.hosts(),
+            renewal: self.renewal.clone(),
             acme: acme::authority(acme)?,
             challenge: acme.challenge,
             challenges,
@@ -117,6 +120,6 @@ impl EndpointPorts<'_> {
             after,
             found: CertificateMemory::default(),
         };
-        Ok(Some(running.start(&PUBLIC_CERTIFICATE, None, reconciler, never())))
+        Ok(Some(running.start(&PUBLIC_CERTIFICATE, None, reconciler, self.renewal.clone())))
     }
 }

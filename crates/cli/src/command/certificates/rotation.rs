@@ -12,8 +12,6 @@ use vaultyard_certificates::authority::rotation::{Asked, Rotation, Step};
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 
-use crate::arguments::CertificatesCommand;
-
 /// The timeout for a step. The kubelet can need two minutes to propagate a changed Secret to a pod.
 const DEADLINE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(500);
@@ -29,8 +27,8 @@ pub(in crate::command) enum Goal {
     Abort,
 }
 
-impl From<CertificatesCommand> for Goal {
-    fn from(CertificatesCommand::RotateCa { finish, abort }: CertificatesCommand) -> Self {
+impl Goal {
+    pub(in crate::command) fn from_flags(finish: bool, abort: bool) -> Self {
         match (finish, abort) {
             (_, true) => Self::Abort,
             (true, false) => Self::Finish,

@@ -23,7 +23,7 @@ pub(crate) fn ready(
     let cluster = &known.document.cluster;
     let condition = |kind| status.conditions.iter().find(|condition| condition.kind == kind);
     let pending = |kind| condition(kind).filter(|it| !it.holds).map(|it| &it.message);
-    let Dns { host, provider, .. } = &cluster.dns;
+    let (Dns { provider, .. }, host) = (&cluster.dns, cluster.dns.listed_hosts());
     let names = match (provider, pending("NamesPublished")) {
         (DnsProvider::Embedded, _) => format!("{host} and others, served on {}", known.layout.dns),
         (_, Some(why)) => format!("{host}, not published yet: {why}"),

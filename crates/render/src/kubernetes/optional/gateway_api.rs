@@ -12,6 +12,7 @@ use vaultyard_model::cluster::{Front, FrontTls, RouteKind};
 
 use super::front::PORT_NUMBER;
 use super::google;
+use super::ingress::hosts;
 use crate::kubernetes::names::Names;
 use crate::kubernetes::object::Object;
 
@@ -41,7 +42,7 @@ pub(super) fn objects(cluster: &Cluster, names: &Names, front: &Front) -> Vec<Ob
     }
     all.push(http_route::http_route(cluster, names, front));
     if matches!(front.way, RouteKind::Gateway { .. }) {
-        all.push(http_route::redirect(cluster, names));
+        all.push(http_route::redirect(cluster, names, front));
     }
     all
 }
@@ -51,8 +52,8 @@ pub(super) fn reference(name: &str) -> Json {
     json!({"group": "gateway.networking.k8s.io", "kind": "Gateway", "name": name})
 }
 
-/// Returns a route's parent Gateway, with the listener if it is known.
-fn parent(names: &Names, front: &Front, listener: &str) -> Json {
+/// Returns a route's parents: the shared Gateway, or the `listener` of each host name on our own.
+fn parents(cluster: &Cluster, names: &Names, front: &Front, listener: &str) -> Vec<Json> {
     match &front.way {
         RouteKind::SharedGateway { name, namespace, listener } => {
             let mut parent = reference(name.as_str());
@@ -62,17 +63,25 @@ fn parent(names: &Names, front: &Front, listener: &str) -> Json {
             if let Some(listener) = listener {
                 parent["sectionName"] = json!(listener.as_str());
             }
-            parent
+            vec![parent]
         }
-        RouteKind::Gateway { .. } | RouteKind::Ingress { .. } => own_parent(names, listener),
+        RouteKind::Gateway { .. } | RouteKind::Ingress { .. } => {
+            let parent = |(name, _): (String, String)| {
+                let mut parent = reference(names.front());
+                parent["sectionName"] = json!(name);
+                parent
+            };
+            listeners(cluster, listener).map(parent).collect()
+        }
     }
 }
 
-/// Returns our own Gateway as the parent of a route.
-fn own_parent(names: &Names, listener: &str) -> Json {
-    let mut parent = reference(names.front());
-    parent["sectionName"] = json!(listener);
-    parent
+/// Returns the names and host names of our Gateway's listeners of one kind. A listener matches only one host name.
+fn listeners(cluster: &Cluster, kind: &str) -> impl Iterator<Item = (String, String)> {
+    (1..).zip(hosts(cluster)).map(move |(number, host)| match number {
+        1 => (kind.to_owned(), host),
+        _ => (format!("{kind}-{number}"), host),
+    })
 }
 
 /// Returns the routes' backend, which is the proxies' Service.

@@ -46,12 +46,9 @@ pub(super) fn ingress(cluster: &Cluster, names: &Names, front: &Front, class: &s
         spec: Some(IngressSpec {
             ingress_class_name: front.google.is_none().then(|| class.to_owned()),
             tls: secret(cluster, front, names).map(|name| {
-                vec![IngressTLS {
-                    hosts: Some(vec![cluster.dns.host.to_string()]),
-                    secret_name: Some(name),
-                }]
+                vec![IngressTLS { hosts: Some(hosts(cluster)), secret_name: Some(name) }]
             }),
-            rules: Some(vec![rule(cluster, names)]),
+            rules: Some(hosts(cluster).into_iter().map(|host| rule(host, names)).collect()),
             ..Default::default()
         }),
         ..Default::default()
@@ -70,9 +67,14 @@ pub(super) fn secret(cluster: &Cluster, front: &Front, names: &Names) -> Option<
     }
 }
 
-fn rule(cluster: &Cluster, names: &Names) -> IngressRule {
+/// Returns the host names that the Ingress or the routes match.
+pub(super) fn hosts(cluster: &Cluster) -> Vec<String> {
+    cluster.dns.hosts().iter().map(ToString::to_string).collect()
+}
+
+fn rule(host: String, names: &Names) -> IngressRule {
     IngressRule {
-        host: Some(cluster.dns.host.to_string()),
+        host: Some(host),
         http: Some(HTTPIngressRuleValue {
             paths: vec![HTTPIngressPath {
                 path: Some("/".to_owned()),

@@ -189,6 +189,33 @@ fn user_labels_do_not_replace_ours() {
     assert_eq!(labels["app.kubernetes.io/managed-by"], "vaultyard");
 }
 
+#[test]
+fn an_additional_host_is_routed_like_the_first() {
+    for (name, mut cluster) in matrix::optional() {
+        cluster.dns.additional_hosts = vec![DnsName::new("secrets.example.com").unwrap()];
+        let both = json!([cluster.dns.host.as_str(), "secrets.example.com"]);
+        let all = workload(&cluster, &crate::kubernetes::tests::release(), "");
+        let gateway = all.iter().find(|object| object.kind == "Gateway");
+        let listeners = gateway.and_then(|it| it.body["spec"]["listeners"].as_array());
+        for object in &all {
+            let spec = &object.body["spec"];
+            let each = |list: &str| spec[list].as_array().unwrap().iter();
+            if object.kind == "Ingress" {
+                assert_eq!(Json::from_iter(each("rules").map(|it| it["host"].clone())), both);
+                assert!(spec["tls"].is_null() || spec["tls"][0]["hosts"] == both, "{name}");
+            } else if object.kind.ends_with("Route") {
+                assert_eq!(spec["hostnames"], both, "{name}");
+                let Some(listeners) = listeners else { continue };
+                let host = |parent: &Json| {
+                    let listener = listeners.iter().find(|it| it["name"] == parent["sectionName"]);
+                    listener.unwrap()["hostname"].clone()
+                };
+                assert_eq!(Json::from_iter(each("parentRefs").map(host)), both, "{name}");
+            }
+        }
+    }
+}
+
 /// Every Ingress and route refers to a port of the proxies' Service, and to the host.
 #[test]
 fn all_routes_target_the_proxies() {

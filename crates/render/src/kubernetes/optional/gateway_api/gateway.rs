@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Front, FrontTls};
 
-use super::{HTTP, HTTPS, VERSION};
+use super::{HTTP, HTTPS, VERSION, listeners};
 use crate::kubernetes::labels::{Scope, metadata};
 use crate::kubernetes::names::Names;
 use crate::kubernetes::object::Object;
@@ -16,22 +16,26 @@ pub(in crate::kubernetes::optional) const RESOURCE: Resource =
     resource(VERSION, "Gateway", "gateways");
 
 pub(super) fn gateway(cluster: &Cluster, names: &Names, front: &Front, class: &str) -> Object {
-    let host = cluster.dns.host.as_str();
     let from_here = json!({"namespaces": {"from": "Same"}});
-    let listener = |name: &str, port: i32, protocol: &str| {
-        json!({
-            "name": name, "port": port, "protocol": protocol, "hostname": host,
-            "allowedRoutes": from_here,
-        })
+    let for_each_host = |kind: &str, port: i32, protocol: &str, tls: Option<Json>| -> Vec<Json> {
+        let listener = |(name, host): (String, String)| {
+            let mut listener = json!({
+                "name": name, "port": port, "protocol": protocol, "hostname": host,
+                "allowedRoutes": from_here,
+            });
+            if let Some(tls) = &tls {
+                listener["tls"] = tls.clone();
+            }
+            listener
+        };
+        listeners(cluster, kind).map(listener).collect()
     };
     let listeners = if front.tls == FrontTls::Passthrough {
-        let mut https = listener(HTTPS, PORT_NUMBER, "TLS");
-        https["tls"] = json!({"mode": "Passthrough"});
-        vec![https]
+        for_each_host(HTTPS, PORT_NUMBER, "TLS", Some(json!({"mode": "Passthrough"})))
     } else {
-        let mut https = listener(HTTPS, PORT_NUMBER, "HTTPS");
-        https["tls"] = certificates(cluster, front, names);
-        vec![https, listener(HTTP, 80, "HTTP")]
+        let tls = certificates(cluster, front, names);
+        let https = for_each_host(HTTPS, PORT_NUMBER, "HTTPS", Some(tls));
+        [https, for_each_host(HTTP, 80, "HTTP", None)].concat()
     };
     let mut spec = json!({"gatewayClassName": class, "listeners": listeners});
     let address = front.google.as_ref().and_then(|google| google.static_address.as_ref());

@@ -4,10 +4,11 @@ use serde_json::json;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::Front;
 
-use super::{HTTP, HTTPS, VERSION, backends, own_parent, parent};
+use super::{HTTP, HTTPS, VERSION, backends, parents};
 use crate::kubernetes::names::Names;
 use crate::kubernetes::object::Object;
 use crate::kubernetes::optional::front::timeout_seconds;
+use crate::kubernetes::optional::ingress::hosts;
 use crate::kubernetes::optional::{Resource, resource};
 
 pub(in crate::kubernetes::optional) const RESOURCE: Resource =
@@ -24,18 +25,18 @@ pub(super) fn http_route(cluster: &Cluster, names: &Names, front: &Front) -> Obj
         rule["timeouts"] = json!({"request": timeout, "backendRequest": timeout});
     }
     let spec = json!({
-        "parentRefs": [parent(names, front, HTTPS)],
-        "hostnames": [cluster.dns.host.as_str()],
+        "parentRefs": parents(cluster, names, front, HTTPS),
+        "hostnames": hosts(cluster),
         "rules": [rule],
     });
     RESOURCE.object(names, names.front(), json!({"spec": spec}))
 }
 
 /// The route that redirects HTTP to HTTPS.
-pub(super) fn redirect(cluster: &Cluster, names: &Names) -> Object {
+pub(super) fn redirect(cluster: &Cluster, names: &Names, front: &Front) -> Object {
     let spec = json!({
-        "parentRefs": [own_parent(names, HTTP)],
-        "hostnames": [cluster.dns.host.as_str()],
+        "parentRefs": parents(cluster, names, front, HTTP),
+        "hostnames": hosts(cluster),
         "rules": [{
             "matches": [{"path": {"type": "PathPrefix", "value": "/"}}],
             "filters": [{
