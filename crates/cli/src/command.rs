@@ -117,6 +117,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Certificates(Certificates { command: Some(command), .. }), target) => {
             match command {
                 CertificatesCommand::Csr(csr) => certificates::csr::run(common, &csr),
+                CertificatesCommand::Renew { timeout } => {
+                    wait(certificates::renew::run(common, timeout))
+                }
                 CertificatesCommand::RotateCa { finish, abort } => {
                     let goal = certificates::rotation::Goal::from_flags(finish, abort);
                     match target {

@@ -77,7 +77,7 @@ impl Chain {
         if sans.is_empty() {
             return Err(Defect::NoNames(host.to_string()));
         }
-        if !sans.iter().any(|san| covers(san, host)) {
+        if !self.leaf.covers(host) {
             let names: Vec<_> = sans.iter().map(ToString::to_string).collect();
             return Err(Defect::OtherNames { names: names.join(", "), host: host.to_string() });
         }
@@ -98,6 +98,13 @@ impl Chain {
     pub fn verify(&self, host: &DnsName, now: Timestamp) -> Result<(), Defect> {
         self.verify_leaf(host, now)?;
         verify_issuer(&self.der, host, now)
+    }
+}
+
+impl Certificate {
+    /// Returns whether one of the certificate's names matches `host`.
+    pub fn covers(&self, host: &DnsName) -> bool {
+        self.sans.iter().any(|san| covers(san, host))
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use vaultyard_certificates::request::Subject;
 
-use super::Output;
+use super::{Output, duration};
 
 /// Arguments of `certificates`.
 #[derive(Args)]
@@ -35,6 +35,15 @@ pub(crate) struct Csr {
 /// Subcommands of `certificates`.
 #[derive(Subcommand)]
 pub(crate) enum CertificatesCommand {
+    /// Order a new ACME certificate now, and wait until it is served
+    #[command(after_help = "\
+The new certificate has a new key. The current one is served until then, and is not revoked. The request skips the delay after a \
+failed order, but not a rate limit. It stays in effect if the order fails, or if the command or Vaultyard is stopped.")]
+    Renew {
+        /// How long to wait until the new certificate is served
+        #[arg(long, default_value = "10m", value_name = "DURATION", value_parser = duration)]
+        timeout: std::time::Duration,
+    },
     /// Print a certificate signing request, so that your company's CA can sign the cluster's CA
     #[command(after_help = "\
 Creates a private key, unless its file exists, and prints a request for a subordinate CA certificate. Have your CA sign it, and \

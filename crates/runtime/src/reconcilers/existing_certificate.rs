@@ -38,6 +38,8 @@ pub trait Existing: Send + Sync {
 pub struct ExistingCertificate {
     /// The host name that clients connect to.
     pub host: DnsName,
+    /// Further host names that the certificate must cover.
+    pub additional_hosts: Vec<DnsName>,
     /// The source of the certificate.
     pub of: Arc<dyn Existing>,
     /// The last served certificate, for `status`.
@@ -77,6 +79,12 @@ impl ExistingCertificate {
             Ok(()) => Waiting { reason, stuck: false },
             Err(defect) => stuck(defect.to_string()),
         })?;
+        // The certificate is served for the other names meanwhile.
+        if let Some(host) = self.additional_hosts.iter().find(|it| !chain.leaf.covers(it)) {
+            return Err(stuck(format!(
+                "the certificate does not cover {host}; replace it, or remove that name from spec.dns.additionalHosts"
+            )));
+        }
         self.served = Some(format!("{}, valid until {}", chain.leaf.issuer, chain.leaf.not_after));
         Ok(())
     }

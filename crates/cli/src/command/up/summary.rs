@@ -24,7 +24,7 @@ pub(crate) fn ready(
     let cluster = &known.document.cluster;
     let condition = |kind| status.conditions.iter().find(|condition| condition.kind == kind);
     let pending = |kind| condition(kind).filter(|it| !it.holds).map(|it| &it.message);
-    let Dns { host, provider, .. } = &cluster.dns;
+    let (Dns { provider, .. }, host) = (&cluster.dns, cluster.dns.listed_hosts());
     let names = match provider {
         DnsProvider::Embedded => format!("{host} and others, served on {}", known.layout.dns),
         _ => format!("{host}, {}", publication(&status.controllers, provider)),
