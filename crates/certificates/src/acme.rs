@@ -20,13 +20,13 @@ use vaultyard_model::cluster::KeyType;
 use vaultyard_model::{DnsName, Secret, chain};
 use zeroize::Zeroizing;
 
-pub use account::external;
 pub use self::key::key_type;
 pub use self::record::{Outcome, Record};
 pub use self::renewal_info::{NoSuggestion, Suggested};
 use self::terms::Holder;
 pub use self::terms::{Change, Terms};
 use self::transport::Transport;
+pub use account::external;
 
 /// A client for one ACME server.
 pub struct Acme {

@@ -66,7 +66,9 @@ impl ByHost {
         let certified = Arc::new(certified);
         match tried {
             Err(defect) if former_works => return Err(TlsError::Chain(defect)),
-            tried => *public = Some(Public { certified, hosts, works_until: tried.ok().map(|()| until) }),
+            tried => {
+                *public = Some(Public { certified, hosts, works_until: tried.ok().map(|()| until) })
+            }
         }
         Ok(())
     }

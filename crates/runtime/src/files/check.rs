@@ -150,7 +150,8 @@ pub fn validate(
         Format::Authority => drop(Given::new(file, key, now).map_err(bad_input)?),
         Format::ServerCertificate => {
             let chain = file.chain().map_err(bad_input)?;
-            let verified = chain.verify(&cluster.dns.host, now);
+            let mut hosts = [&cluster.dns.host].into_iter().chain(&cluster.dns.additional_hosts);
+            let verified = hosts.try_for_each(|host| chain.verify(host, now));
             verified.map_err(|defect| bad_input(file.error("certificate", defect)))?;
             key.pair(&chain).map_err(bad_input)?;
             let (name, issuer) = (&file.name, &chain.leaf.issuer);
