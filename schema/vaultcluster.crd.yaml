@@ -1544,7 +1544,7 @@ spec:
                             pattern: ^([0-9]+(h|m|s|ms))+$
                       existingCa:
                         description: |-
-                          An existing CA that signs the cluster's own CA. It must be allowed to sign other CAs. Its files are read when the cluster is created and by `vaultyard certificates rotate-ca`.
+                          A CA that issues the cluster's certificates; `vaultyard certificates csr` requests one from your company's CA. It takes effect when the cluster is created and with `vaultyard certificates rotate-ca`.
 
                           Default: a root CA that Vaultyard generates.
                         type: object
@@ -1553,11 +1553,11 @@ spec:
                         - key
                         properties:
                           certificate:
-                            description: A file with the certificate, followed by its issuer chain (PEM).
+                            description: A file with the certificate and its issuers, in any order (PEM).
                             type: string
                             pattern: ^/
                           key:
-                            description: A file with the private key (PEM).
+                            description: A file with the unencrypted private key (PEM).
                             type: string
                             pattern: ^/
                   public:
@@ -1589,7 +1589,7 @@ spec:
                             pattern: ^https://[^/]+
                           email:
                             description: |-
-                              The contact address for certificate expiry notices.
+                              The contact address of the ACME account. Do not rely on it for expiry warnings: Let's Encrypt sends none.
 
                               Default: none.
                             type: string
@@ -1643,6 +1643,18 @@ spec:
 
                               Default: the first chain offered.
                             type: string
+                          keyType:
+                            description: |-
+                              The type of the certificate's private key. The roles of an OpenBao or Vault ACME server require RSA by default.
+
+                              Default: ecdsa-p256.
+                            type: string
+                            enum:
+                            - ecdsa-p256
+                            - ecdsa-p384
+                            - rsa-2048
+                            - rsa-3072
+                            - rsa-4096
                       existing:
                         description: A certificate that is issued and renewed outside Vaultyard.
                         type: object
@@ -1657,11 +1669,11 @@ spec:
                             - key
                             properties:
                               certificate:
-                                description: A file with the certificate, followed by its issuer chain (PEM).
+                                description: A file with the certificate and its issuers, in any order (PEM).
                                 type: string
                                 pattern: ^/
                               key:
-                                description: A file with the private key (PEM).
+                                description: A file with the unencrypted private key (PEM).
                                 type: string
                                 pattern: ^/
                           secretName:
@@ -1695,6 +1707,16 @@ spec:
                     type: string
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\.?$
                     maxLength: 254
+                  additionalHosts:
+                    description: |-
+                      Up to 15 further host names that clients use. Like `host`, each is in the certificate and gets a DNS record and a route. With an external `provider`, they must be in `zone`.
+
+                      Default: none.
+                    type: array
+                    items:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\.?$
+                      maxLength: 254
                   provider:
                     description: The DNS provider that hosts the zone.
                     type: object

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use vaultyard_certificates::Usage;
 use vaultyard_certificates::supplied::{Chain, Defect, LARGEST_FILE};
 use vaultyard_certificates::tls::{ByHost, Swappable};
+use vaultyard_model::cluster::{Dns, DnsPolicy, DnsProvider, Ownership};
 use vaultyard_model::{DnsName, chain};
 
 use crate::scene::{Scene, wanted};
@@ -135,7 +136,16 @@ fn a_renewal_without_a_chain_is_served_but_one_with_a_wrong_chain_is_not() {
     let mut scene = company();
     scene.shell("cat tls.crt issuing.crt > full; cat tls.crt other.crt > wrong");
     let private = scene.ensure("proxy", &wanted(Usage::Server)).0.pair().unwrap();
-    let served = ByHost::new(host(), Arc::new(Swappable::new(&private).unwrap()));
+    let dns = Dns {
+        zone: host(),
+        host: host(),
+        additional_hosts: Vec::new(),
+        provider: DnsProvider::Embedded,
+        policy: DnsPolicy::UpsertOnly,
+        ownership: Ownership::default(),
+        sources: Vec::new(),
+    };
+    let served = ByHost::new(&dns, Arc::new(Swappable::new(&private).unwrap()));
     let show = |name| {
         let pair = scene.file("tls.key").pair(&scene.file(name).chain().unwrap()).unwrap();
         served.show(&pair, scene.now).map_err(|error| chain(&error))

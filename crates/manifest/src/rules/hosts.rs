@@ -2,9 +2,11 @@
 
 use std::net::Ipv4Addr;
 
+use vaultyard_model::DnsName;
+
 use super::{Rule, Rules, host, taken};
 use crate::document::VaultCluster;
-use crate::node::item;
+use crate::node::{Node, Scalar, item};
 
 const PATH: &str = "spec.dns.additionalHosts";
 /// A route of the Gateway API has at most 16 host names, and one of them is `spec.dns.host`.
@@ -14,7 +16,9 @@ impl Rules<'_, '_> {
     /// Rejects additional host names that could not get a certificate or a DNS record.
     pub(super) fn additional_hosts(&mut self, document: &VaultCluster) {
         let dns = &document.spec.dns;
-        let count = dns.additional_hosts.len();
+        // The parsed list lacks invalid entries, so its indexes may differ from those in the file.
+        let entries = self.root.at_path(PATH).map(Node::items).unwrap_or_default();
+        let count = entries.len();
         if count > MOST {
             return self.broken(
                 Rule::TooManyHosts(count),
@@ -27,8 +31,9 @@ impl Rules<'_, '_> {
         };
         let reserved = taken(&name, &zone).unwrap_or_default();
         let mut seen: Vec<_> = host(dns, &name, &zone).into_iter().collect();
-        for (index, entry) in dns.additional_hosts.iter().enumerate() {
-            let Ok(entry) = entry.value() else { continue };
+        for (index, entry) in entries.iter().enumerate() {
+            let Some(Scalar::Text(text)) = entry.scalar() else { continue };
+            let Ok(entry) = DnsName::new(text) else { continue };
             let (host, path) = (entry.to_string(), item(PATH, index));
             if host.parse::<Ipv4Addr>().is_ok() {
                 let hint = "use a DNS name; Vaultyard orders no certificates for IP addresses";

@@ -11,6 +11,7 @@ use vaultyard_dns::client::key_file;
 use vaultyard_dns::registry::TextKey;
 use vaultyard_model::cluster::{DnsProvider, Existing, GivenCa, KeyFile};
 use vaultyard_model::{Cluster, Secret};
+use zeroize::Zeroizing;
 
 use crate::failure::{Failure, Kind, bad_input};
 
@@ -163,8 +164,9 @@ pub fn validate(
         }
         Format::Bundle => drop(file.bundle().map_err(bad_input)?),
         Format::Tsig => {
-            let text = std::str::from_utf8(content).unwrap_or_default();
-            key_file::parse(text).map_err(|why| wrong(&why))?;
+            let name = named.path.file_name().unwrap_or_default().to_string_lossy();
+            key_file::parse_file(&Zeroizing::new(crate::names::decode(content)), &name)
+                .map_err(|why| wrong(&why))?;
         }
         Format::OwnershipKey => drop(TextKey::parse(content).map_err(|why| wrong(&why))?),
         Format::AccountKey => {
