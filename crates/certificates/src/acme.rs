@@ -154,7 +154,16 @@ impl Acme {
     fn failed(&self, error: &instant_acme::Error) -> AcmeError {
         let retry_after = self.transport.asked_to_wait();
         let instant_acme::Error::Api(problem) = error else {
-            return AcmeError { of: Failed::Service, why: chain(error), retry_after };
+            let why = match error {
+                instant_acme::Error::Json(error) => {
+                    format!(
+                        "{} does not respond like an ACME directory ({error}); check the URL",
+                        self.directory
+                    )
+                }
+                _ => chain(error),
+            };
+            return AcmeError { of: Failed::Service, why, retry_after };
         };
         let kind = problem.r#type.as_deref().unwrap_or_default();
         let kind = kind.strip_prefix("urn:ietf:params:acme:error:").unwrap_or(kind);

@@ -12,6 +12,7 @@ mod proxy;
 mod referrers;
 mod time_limit;
 mod token;
+mod trust;
 mod upload;
 
 use std::collections::BTreeMap;
@@ -101,13 +102,8 @@ impl Registries {
             .http1_only()
             .connect_timeout(CONNECTING);
         if !settings.authorities.is_empty() {
-            let wrong = |error: reqwest::Error| NoRegistries::Authorities(chain(&error));
-            let found = reqwest::Certificate::from_pem_bundle(&settings.authorities);
-            let found = found.map_err(wrong)?;
-            if found.is_empty() {
-                return Err(NoRegistries::Authorities("no certificate found".to_owned()));
-            }
-            builder = builder.tls_certs_merge(found);
+            let tls = trust::config(&settings.authorities).map_err(NoRegistries::Authorities)?;
+            builder = builder.tls_backend_preconfigured(tls);
         }
         let http = builder.build().map_err(|error| NoRegistries::Client(chain(&error)))?;
         let hosts = Mutex::default();

@@ -93,5 +93,44 @@ pub fn plugins_first(
     if !plugins_come_first(&old.servers, &new.cluster.servers) {
         return Ok(None);
     }
-    with_version(None, new.text.clone(), &old.servers.version, target).map(|(_, first)| Some(first))
+    let (_, first) = with_version(None, new.text.clone(), &old.servers.version, target)?;
+    if first.cluster.servers.binary == old.servers.binary {
+        return Ok(Some(first));
+    }
+    // The new binary has the new version.
+    let name = "the cluster's document";
+    let read = vaultyard_manifest::overlaid((name, first.text.as_bytes()), None, target);
+    let mut text = read.map_err(|findings| bad_input(RuntimeError::Document(findings)))?.document;
+    if let Some(servers) = text["spec"]["servers"].as_object_mut() {
+        servers.remove("binary");
+        let binary = old.servers.binary.as_ref();
+        servers.extend(binary.map(|it| ("binary".to_owned(), it.to_string_lossy().into())));
+    }
+    document::parse(name, format!("{text:#}"), target).map(Some)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plugins_are_installed_with_the_running_binary() {
+        let declared = |servers: &str| {
+            let text = format!(
+                "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {{name: vault}}\nspec:\n  servers: {{{servers}}}\n"
+            );
+            document::parse("test", text, Target::Local).unwrap()
+        };
+        let plugin = format!(
+            "{{type: auth, name: ldap, version: v1.0.0, file: /a, sha256sum: {}}}",
+            "ab".repeat(32)
+        );
+        let new = declared(&format!("version: 2.7.2, binary: /new, plugins: [{plugin}]"));
+        for old in ["version: 2.6.2, binary: /old", "version: 2.6.2"] {
+            let mut expected = declared(old).cluster;
+            let first = plugins_first(&expected, &new, Target::Local).unwrap().unwrap();
+            expected.servers.plugins.clone_from(&new.cluster.servers.plugins);
+            assert_eq!(first.cluster, expected);
+        }
+    }
 }

@@ -3,9 +3,10 @@
 
 mod search;
 
+use std::env::consts::ARCH;
 use std::fs::{File, Permissions};
 use std::io::{self, Seek};
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use vaultyard_durable::{self as durable, Unnamed, checksums};
@@ -43,6 +44,10 @@ pub async fn place(
         if !is_in(folder, plugin) {
             durable::make_private_folder(folder).map_err(cannot("create", folder))?;
             let (program, checksum) = fetch(plugin, folder, logins, progress).await?;
+            if is_foreign(&program) {
+                let what = format!("cannot use the plugin {plugin}: it is not built for {ARCH}");
+                return Err(Failure::text(Kind::BadInput, what));
+            }
             checksums::record(folder, &plugin.file(), &checksum)
                 .map_err(cannot("write in", folder))?;
             keep(program, &path).map_err(cannot("write", &path))?;
@@ -132,10 +137,37 @@ async fn from_source(
     search.end().map_err(bad_input)
 }
 
+/// Returns whether this is an ELF file for another architecture than this machine's (`e_machine` in elf(5)).
+fn is_foreign(program: &File) -> bool {
+    let own = match ARCH {
+        "x86_64" => [62, 0],
+        "aarch64" => [183, 0],
+        _ => return false,
+    };
+    let mut header = [0; 20];
+    program.read_exact_at(&mut header, 0).is_ok()
+        && header.starts_with(b"\x7fELF")
+        && !header.ends_with(&own)
+}
+
 fn keep(mut program: File, path: &Path) -> io::Result<()> {
     let mut copy = Unnamed::beside(path)?;
     program.rewind()?;
     io::copy(&mut program, &mut copy)?;
     durable::remove(path)?;
     copy.create().map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_binary_for_another_architecture_is_foreign() {
+        assert!(!is_foreign(&File::open(std::env::current_exe().unwrap()).unwrap()));
+        let s390 = tempfile::tempfile().unwrap();
+        s390.write_all_at(b"\x7fELF", 0).unwrap();
+        s390.write_all_at(&[0, 22], 18).unwrap();
+        assert!(is_foreign(&s390));
+    }
 }

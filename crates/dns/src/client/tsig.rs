@@ -113,7 +113,9 @@ impl Signer {
                 "it has no TSIG key {key}, or none for this zone; check the key's name and algorithm"
             ),
             TsigError::BadSig => {
-                format!("its TSIG key {key} has another secret; check the key file")
+                format!(
+                    "its TSIG key {key} has another secret; correct the key file and restart Vaultyard"
+                )
             }
             TsigError::BadTime => format!(
                 "its clock differs from this machine's by more than {FUDGE} seconds; synchronise both clocks"

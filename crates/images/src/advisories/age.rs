@@ -10,9 +10,11 @@ use super::{About, Database, TableError};
 use crate::inventory::{Ecosystem, Inventory};
 
 impl About {
-    /// Returns the advisories' date: the fetch time or, for an imported file, the time of its newest advisory.
+    /// Returns the advisories' date: the fetch time or, for an imported file, the time of its newest advisory. The
+    /// KEV catalogue states its own date, which reveals a mirror that is no longer updated.
     pub fn as_of(&self) -> Timestamp {
-        let written = self.newest.filter(|_| self.tag.is_none());
+        let written =
+            self.newest.filter(|_| self.tag.is_none() || self.source == Source::Exploited);
         Timestamp::from_second(written.unwrap_or(self.brought)).unwrap_or_default()
     }
 }

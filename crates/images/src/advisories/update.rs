@@ -8,7 +8,7 @@ use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use reqwest::header::{
     ETAG, HeaderMap, HeaderName, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED,
 };
-use reqwest::{Client, StatusCode};
+use reqwest::{Client, StatusCode, Url};
 use tokio::fs::{self, File};
 use tokio::io::AsyncWriteExt;
 use vaultyard_model::chain;
@@ -200,8 +200,15 @@ fn confirm(path: &Path, now: Timestamp) -> Result<(), UpdateError> {
     Ok(())
 }
 
+fn without_credentials(address: &str) -> String {
+    let Ok(mut url) = Url::parse(address) else { return address.to_owned() };
+    // Both fail only for a URL that cannot have credentials.
+    let _ = (url.set_username(""), url.set_password(None));
+    url.into()
+}
+
 fn lost(address: &str) -> impl Fn(String) -> UpdateError {
-    |why| UpdateError::Lost { address: address.to_owned(), why }
+    |why| UpdateError::Lost { address: without_credentials(address), why }
 }
 
 /// Downloads a file. Returns `None` if it is unchanged, or else its `ETag` or `Last-Modified` value, if any.
@@ -222,7 +229,9 @@ async fn fetch(
     match answer.status() {
         StatusCode::NOT_MODIFIED => return Ok(None),
         status if status.is_success() => {}
-        status => return Err(UpdateError::Refused { address: address.to_owned(), status }),
+        status => {
+            return Err(UpdateError::Refused { address: without_credentials(address), status });
+        }
     }
     let tag = [ETAG, LAST_MODIFIED].into_iter().find_map(|it| text(answer.headers(), &it));
     let io = |error| UpdateError::Import(ImportError::io(to)(error));

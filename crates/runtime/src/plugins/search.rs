@@ -34,8 +34,12 @@ pub(super) enum SearchError {
     NoImage(#[from] serde_json::Error),
     #[error(transparent)]
     Thread(#[from] JoinError),
-    #[error("its image has no Linux file, or none that matches binaryName or its entrypoint")]
+    #[error("its image has no Linux file")]
     NoFile,
+    #[error(
+        "its image has no regular file {0:?}; set binaryName to the name of the binary, not of a link to it"
+    )]
+    NoSuchFile(String),
     #[error("its image has no entrypoint; set binaryName to the name of the binary")]
     NoEntrypoint,
     #[error("sha256sum is {wanted}, but {found}; compare both with the publisher's checksum")]
@@ -80,9 +84,12 @@ impl Search {
         only: Option<&str>,
     ) -> Result<Self, SearchError> {
         // The user's machine may have another architecture than the servers. A checksum selects the right file.
-        let own = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
-        let architectures = if self.wanted.is_some() { vec!["amd64", "arm64"] } else { vec![own] };
-        let manifests = manifests(image, &architectures).await?;
+        let architectures =
+            if cfg!(target_arch = "aarch64") { ["arm64", "amd64"] } else { ["amd64", "arm64"] };
+        let mut manifests = manifests(image, &architectures).await?;
+        if self.wanted.is_none() {
+            manifests.truncate(1);
+        }
         let only = match (only, manifests.first()) {
             (None, Some(manifest)) if self.wanted.is_none() => {
                 Some(entrypoint(image, manifest).await?)
@@ -109,10 +116,13 @@ impl Search {
             drop(feed);
             self = searched.await??;
             if self.found.is_some() {
-                break;
+                return Ok(self);
             }
         }
-        Ok(self)
+        match only {
+            Some(name) if self.others.is_empty() => Err(SearchError::NoSuchFile(name)),
+            _ => Ok(self),
+        }
     }
 
     /// Returns the binary and its checksum, if it was found.

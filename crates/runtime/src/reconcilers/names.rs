@@ -1,5 +1,7 @@
 //! Reconciles the cluster's DNS records at a provider, and checks that every authoritative server returns them.
 
+mod scope;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -53,6 +55,8 @@ pub struct Names {
     pub desired: watch::Receiver<Desired>,
     /// The cluster's host names. Only problems with these names affect the cluster's status.
     pub hosts: Vec<RecordName>,
+    /// Whether the document has `spec.dns.sources`, so that other applications' records are among the desired ones.
+    pub has_sources: bool,
     /// The owner id.
     pub owner: String,
     /// This cluster's instance among those with that owner id.
@@ -146,13 +150,10 @@ impl Names {
         rows: &mut Vec<Record>,
     ) -> Result<bool, Waiting> {
         let Desired { mut records, lacks, leaving } = self.desired.borrow_and_update().clone();
-        let early = self.after.lacks();
-        let mut waiting = early.clone().or(lacks.map(waits));
+        let early = self.hold_back(&mut records, found.as_deref().unwrap_or_default());
+        let mut waiting = early.first().map(|(_, why)| why.clone()).or(lacks.map(waits));
         let is_own = |one: &Wanted| self.hosts.contains(&one.name);
-        if let Some(early) = &early {
-            let own = records.extract_if(.., |one| is_own(one));
-            rows.extend(own.map(|one| row(&one, None, Err(early.reason.clone()))));
-        }
+        rows.extend(early.iter().map(|(one, why)| row(one, None, Err(why.reason.clone()))));
         // Do not delete records while the desired set is incomplete.
         let policy = match self.policy {
             DnsPolicy::Sync if waiting.is_some() => DnsPolicy::UpsertOnly,
@@ -182,7 +183,7 @@ impl Names {
             naming,
             approved: approved.as_deref(),
         };
-        let plan = plan_for_hosts(&found, &records, &rules, &self.hosts);
+        let plan = plan_for_hosts(&self.in_scope(&found, naming), &records, &rules, &self.hosts);
         let mut refused = BTreeMap::new();
         for step in &plan.steps {
             // One failing change does not block the others.
@@ -245,7 +246,8 @@ impl Names {
         }
         rows.extend(answered);
         // Report records that are not desired but remain.
-        let wanted: BTreeSet<_> = records.iter().map(|one| &one.name).collect();
+        let wanted = records.iter().chain(early.iter().map(|(one, _)| one));
+        let wanted: BTreeSet<_> = wanted.map(|one| &one.name).collect();
         for held in plan.withheld.iter().filter(|held| !wanted.contains(&held.name)) {
             rows.push(unwanted(&held.name, held.kind, Some(owner.clone()), held.why.clone()));
             // Do not wait for records that the policy never deletes.
@@ -339,75 +341,4 @@ fn said(error: ZoneError) -> Waiting {
 }
 
 #[cfg(test)]
-mod tests {
-    use vaultyard_model::DnsName;
-    use vaultyard_testkit::fake_zone::FakeZone;
-
-    use super::*;
-
-    fn wanted(name: &str) -> Wanted {
-        Wanted {
-            name: RecordName::from_host(&DnsName::new(name).unwrap()),
-            kind: RecordKind::A,
-            ttl: None,
-            values: BTreeSet::from(["192.0.2.1".to_owned()]),
-            resource: "test".to_owned(),
-        }
-    }
-
-    fn reconciler(records: Vec<Wanted>, policy: DnsPolicy) -> (watch::Sender<Desired>, Names) {
-        let zone: Arc<dyn DnsZone> = Arc::new(FakeZone::default());
-        let host = records[0].clone();
-        let (desired, seen) = watch::channel(Desired { records, ..Desired::default() });
-        let names = Names {
-            instance: Instance { id: "one".to_owned(), trusts_owner_id: true, leaving: false },
-            servers: NameServers {
-                zone: zone.clone(),
-                first: None,
-                listed: Vec::new(),
-                signer: None,
-            },
-            zone,
-            desired: seen,
-            hosts: vec![host.name.clone()],
-            owner: "vault".to_owned(),
-            policy,
-            naming: Naming::default(),
-            approved: watch::channel(None).1,
-            after: After::NOTHING,
-            records_tx: watch::channel(Vec::new()).0,
-            before: Before::default(),
-        };
-        (desired, names)
-    }
-
-    #[tokio::test]
-    async fn removing_many_host_names_needs_no_approval_unlike_other_records() {
-        for (resource, needs_approval) in [("test", false), ("ingress/shop/shop", true)] {
-            let host = wanted("vault.example.com");
-            let more = (0..8).map(|it| wanted(&format!("name-{it}.example.com")));
-            let more = more.map(|it| Wanted { resource: resource.to_owned(), ..it });
-            let records = [host.clone()].into_iter().chain(more).collect();
-            let (desired, mut names) = reconciler(records, DnsPolicy::Sync);
-            names.reconcile(Timestamp::UNIX_EPOCH).await;
-            desired.send_replace(Desired { records: vec![host], ..Desired::default() });
-            let waiting = names.reconcile(Timestamp::UNIX_EPOCH).await.waiting;
-            assert_eq!(waiting.is_some(), needs_approval, "{waiting:?}");
-            let left = names.zone.records().await.unwrap();
-            assert_eq!(left.iter().any(|it| it.name.as_str().contains("name-")), needs_approval);
-        }
-    }
-
-    #[tokio::test]
-    async fn a_record_that_the_policy_retains_is_reported_and_blocks_nothing() {
-        let (host, other) = (wanted("vault.example.com"), wanted("other.example.com"));
-        let records = vec![host.clone(), other.clone()];
-        let (desired, mut names) = reconciler(records, DnsPolicy::UpsertOnly);
-        assert_eq!(names.reconcile(Timestamp::UNIX_EPOCH).await.did, Some("changed"));
-        desired.send_replace(Desired { records: vec![host], ..Desired::default() });
-        assert_eq!(names.reconcile(Timestamp::UNIX_EPOCH).await.waiting, None);
-        let records_tx = names.records_tx.borrow().clone();
-        let kept = records_tx.iter().find(|row| row.name == other.name.as_str()).unwrap();
-        assert!(kept.published.as_ref().unwrap().error.is_some(), "{records_tx:?}");
-    }
-}
+mod tests;

@@ -75,6 +75,7 @@ impl EndpointPorts<'_> {
             servers,
             desired: self.desired.clone(),
             hosts: names::host_names(dns),
+            has_sources: !dns.sources.is_empty(),
             approved: self.approved.clone(),
             owner: dns.ownership.id.clone(),
             instance: names::instance(&dns.ownership, self.instance.clone()),

@@ -19,6 +19,13 @@ pub(crate) fn objects(
 ) -> Result<String, Failure> {
     let document = common.kubernetes_location().document(file)?;
     let release = vaultyard_admin::images::release(&images.options())?;
+    let declared = &document.cluster.images;
+    if declared.mirror.is_some() || declared.policy.is_some() {
+        eprintln!(
+            "warning: `render` neither mirrors nor checks images; run `vaultyard images mirror` and `vaultyard images \
+             check`, and pass the copies as --image and --server-image"
+        );
+    }
     let mut all = install::objects(&document, &release)?;
     all.retain(|object| !object.is_shared());
     let text = declared::text_of(&all);
