@@ -1,32 +1,23 @@
 //! Requests to the Resource Manager: throttling and paging.
 
-use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
-
 use http::Uri;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 use vaultyard_model::cluster::Web;
 use vaultyard_model::port::zone::ZoneError;
+use vaultyard_model::port::zone::throttle::Throttle;
 
 use crate::service::{Api, Call, Service};
 use crate::transport::{AzureResponse, json};
 use crate::{Account, NoClient};
 
 const ADDRESS: &str = "https://management.azure.com";
-/// The retry delays for a throttled request without `Retry-After`.
-const THROTTLING_DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1500)];
-/// The longest `Retry-After` that a call waits for. During a longer one, calls fail without sending a request.
-const LONGEST_WAIT: Duration = Duration::from_secs(10);
-/// The longest `Retry-After` that is honoured, in seconds.
-const LONGEST_BLOCK: u64 = 600;
 
 /// A client for the Resource Manager of one cloud.
 pub(super) struct Requests {
     pub(super) service: Service,
-    /// The time before which Azure accepts no requests.
-    blocked_until: Mutex<Instant>,
+    throttle: Throttle,
 }
 
 #[derive(Deserialize)]
@@ -40,34 +31,26 @@ impl Requests {
     pub(super) fn new(account: Account, endpoint: Option<&Web>) -> Result<Self, NoClient> {
         let url = endpoint.cloned().or_else(|| Web::new(ADDRESS));
         let url = url.ok_or_else(|| NoClient(format!("{ADDRESS} is not a valid URL")))?;
-        Ok(Self {
-            service: Service::new(Api::Dns, url, account)?,
-            blocked_until: Mutex::new(Instant::now()),
-        })
+        Ok(Self { service: Service::new(Api::Dns, url, account)?, throttle: Throttle::default() })
     }
 
     /// Sends a request, and repeats it if it is throttled.
     pub(super) async fn ask(&self, call: Call<'_>) -> Result<AzureResponse, ZoneError> {
-        let blocked_until = || self.blocked_until.lock().unwrap_or_else(PoisonError::into_inner);
-        if Instant::now() < *blocked_until() {
-            let why = "the rate limit was exceeded; waiting for it to reset";
+        if let Some(why) = self.throttle.blocked(Instant::now().into_std()) {
             return Err(ZoneError::Retryable(self.service.cannot(call.act, why)));
         }
-        let mut delays = THROTTLING_DELAYS.into_iter();
+        let mut retries = 0;
         loop {
             let response = self.service.ask(call.clone()).await?;
-            let Some(delay) = delays.next().filter(|_| response.status == 429) else {
-                return Ok(response);
-            };
-            let seconds =
-                response.headers.get("retry-after").and_then(|it| it.to_str().ok()?.parse().ok());
-            let delay =
-                seconds.map_or(delay, |seconds| Duration::from_secs(LONGEST_BLOCK.min(seconds)));
-            if delay > LONGEST_WAIT {
-                *blocked_until() = Instant::now() + delay;
+            if response.status != 429 {
                 return Ok(response);
             }
-            sleep(delay).await;
+            let retry_after = response.headers.get("retry-after").and_then(|it| it.to_str().ok());
+            match self.throttle.record(retries, retry_after, Instant::now().into_std()) {
+                Some(delay) => sleep(delay).await,
+                None => return Ok(response),
+            }
+            retries += 1;
         }
     }
 

@@ -1,7 +1,6 @@
 //! An HTTP client for a JSON API that takes a static credential.
 
 use std::fmt::Display;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use http::header::{CONTENT_TYPE, RETRY_AFTER};
@@ -10,6 +9,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 use vaultyard_model::port::zone::ZoneError;
+use vaultyard_model::port::zone::throttle::Throttle;
 use vaultyard_model::{Secret, chain};
 
 const CONNECTING: Duration = Duration::from_secs(5);
@@ -17,12 +17,6 @@ const CONNECTING: Duration = Duration::from_secs(5);
 const DEADLINE: Duration = Duration::from_secs(30);
 /// The response size limit, in bytes. It fits a zone of 100,000 records.
 const LARGEST_RESPONSE: usize = 32 * 1024 * 1024;
-/// The retry delays for a throttled request without `Retry-After`. They cover a burst; callers retry after that.
-const THROTTLING_DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1500)];
-/// The longest `Retry-After` that a call waits for. During a longer one, calls fail without sending a request.
-const LONGEST_WAIT: Duration = Duration::from_secs(10);
-/// The longest `Retry-After` that is honoured, in seconds.
-const LONGEST_BLOCK: u64 = 600;
 
 /// The HTTP client cannot be created, because the platform has no trusted CAs.
 #[derive(Debug, thiserror::Error)]
@@ -37,15 +31,14 @@ pub(super) struct JsonApi {
     /// The name and the value of the header with the credential.
     credential: (&'static str, Secret),
     http: reqwest::Client,
-    /// The time before which the API accepts no requests.
-    blocked_until: Mutex<Instant>,
+    throttle: Throttle,
 }
 
 /// An API response.
 pub(super) struct JsonResponse {
     pub(super) status: StatusCode,
     pub(super) body: Vec<u8>,
-    retry_after: Option<Duration>,
+    retry_after: Option<HeaderValue>,
 }
 
 impl JsonApi {
@@ -61,7 +54,7 @@ impl JsonApi {
             .timeout(DEADLINE)
             .build()
             .map_err(|error| NoClient(chain(&error)))?;
-        Ok(Self { name, base, credential, http, blocked_until: Mutex::new(Instant::now()) })
+        Ok(Self { name, base, credential, http, throttle: Throttle::default() })
     }
 
     /// Reads a resource. `act` describes the action, for messages.
@@ -89,25 +82,21 @@ impl JsonApi {
         path: &str,
         body: Vec<u8>,
     ) -> Result<JsonResponse, ZoneError> {
-        let blocked_until = || self.blocked_until.lock().unwrap_or_else(PoisonError::into_inner);
-        if Instant::now() < *blocked_until() {
-            return Err(ZoneError::Retryable(
-                self.cannot(act, "the rate limit was exceeded; waiting for it to reset"),
-            ));
+        if let Some(why) = self.throttle.blocked(Instant::now().into_std()) {
+            return Err(ZoneError::Retryable(self.cannot(act, why)));
         }
-        let mut delays = THROTTLING_DELAYS.into_iter();
+        let mut retries = 0;
         loop {
             let response = self.exchange(act, method.clone(), path, body.clone()).await?;
-            if response.status != StatusCode::TOO_MANY_REQUESTS {
+            if response.status != 429 {
                 return Ok(response);
             }
-            let Some(delay) = delays.next() else { return Ok(response) };
-            let delay = response.retry_after.unwrap_or(delay);
-            if delay > LONGEST_WAIT {
-                *blocked_until() = Instant::now() + delay;
-                return Ok(response);
+            let retry_after = response.retry_after.as_ref().and_then(|it| it.to_str().ok());
+            match self.throttle.record(retries, retry_after, Instant::now().into_std()) {
+                Some(delay) => sleep(delay).await,
+                None => return Ok(response),
             }
-            sleep(delay).await;
+            retries += 1;
         }
     }
 
@@ -145,9 +134,7 @@ impl JsonApi {
             }
             body.extend_from_slice(&chunk);
         }
-        let seconds =
-            response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
-        let retry_after = seconds.map(|seconds| Duration::from_secs(LONGEST_BLOCK.min(seconds)));
+        let retry_after = response.headers().get(RETRY_AFTER).cloned();
         Ok(JsonResponse { status: response.status(), body, retry_after })
     }
 

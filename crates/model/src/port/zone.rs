@@ -2,6 +2,7 @@
 
 pub mod api;
 pub mod text;
+pub mod throttle;
 
 use std::collections::BTreeSet;
 use std::fmt;
