@@ -55,22 +55,13 @@ pub(crate) fn barred(
     Ok((!class.is_safe()).then_some(class))
 }
 
-/// Returns the target of the last decision, if that was a rollback that has not passed its checks yet.
-pub(crate) fn under_way(history: &[Entry]) -> Option<&Digest> {
+/// Returns the target and reason of the last decision, if that was a rollback that has not passed its checks yet.
+pub(crate) fn under_way(history: &[Entry]) -> Option<(&Digest, &str)> {
     history.iter().rev().find_map(|entry| match &entry.event {
-        Event::RolledBack { to, .. } => Some(Some(to)),
+        Event::RolledBack { to, reason, .. } => Some(Some((to, reason.as_str()))),
         Event::Accepted { .. } | Event::Promoted { .. } | Event::Verified { .. } => Some(None),
         _ => None,
     })?
-}
-
-/// Returns the reason for the last rollback.
-fn rollback_reason(history: &[Entry]) -> &str {
-    let reason = history.iter().rev().find_map(|entry| match &entry.event {
-        Event::RolledBack { reason, .. } => Some(reason.as_str()),
-        _ => None,
-    });
-    reason.unwrap_or_default()
 }
 
 /// Rolls back or stops each environment with an unhandled failed release. Returns a message for each.
@@ -85,15 +76,14 @@ pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>,
         else {
             continue;
         };
-        let back = match env_state.last_good.clone() {
-            _ if under_way(&history).is_some() => Err(format!(
-                "the rollback failed too; it was started because: {}",
-                rollback_reason(&history)
-            )),
-            None => {
+        let back = match (under_way(&history), env_state.last_good.clone()) {
+            (Some((_, reason)), _) => {
+                Err(format!("the rollback failed too; it was started because: {reason}"))
+            }
+            (None, None) => {
                 Err("cannot roll back: no earlier release has passed its last checks".to_owned())
             }
-            Some(to) => barred(context, environment, &history, &to)?
+            (None, Some(to)) => barred(context, environment, &history, &to)?
                 .map_or(Ok(to), |it| Err(it.to_string())),
         };
         let reason = refusal.reason.clone();

@@ -32,8 +32,9 @@ fn rollback_target(
     may_restore: bool,
 ) -> Result<Digest, Failure> {
     // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
-    let begun =
-        failed_release::under_way(history).filter(|_| state.interrupted.is_some() || may_restore);
+    let begun = failed_release::under_way(history)
+        .map(|(to, _)| to)
+        .filter(|_| state.interrupted.is_some() || may_restore);
     let to = named.or_else(|| begun.or(state.last_good.as_ref()).cloned());
     let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
     // What was verified in a cluster that the environment has left does not count.
