@@ -42,8 +42,10 @@ fn a_cluster_has_a_sidecar_without_its_keys_and_is_published_at_its_nodes() {
     };
     let cluster = Kube::declared(&spec(&format!("nodePort: {NODE_PORT}")));
     provide_files(&cluster, &authority);
+    assert_eq!(warnings(&cluster), [true, true]);
     let _ = cluster.kubectl(&["create", "configmap", "files", "--from-literal=greeting=hello"]);
     let _ = cluster.kubectl(&["create", "secret", "generic", "login", "--from-literal=token=abc"]);
+    assert_eq!(warnings(&cluster), [false, false]);
     let up = cluster.up(&[]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     assert_eq!(cluster.plan(&["--detailed-exitcode"]).code, Some(0));
@@ -80,6 +82,13 @@ fn a_cluster_has_a_sidecar_without_its_keys_and_is_published_at_its_nodes() {
     wait("the declared target is published", Duration::from_secs(60), || {
         (answered(name, &authority) == "192.0.2.9").then_some(())
     });
+}
+
+/// Returns whether `check` warns about the ConfigMap, and about the Secret.
+fn warnings(cluster: &Kube) -> [bool; 2] {
+    let checked = cluster.check(&[]);
+    let output = checked.stdout + &checked.stderr;
+    ["without the ConfigMap files", "without the Secret login"].map(|it| output.contains(it))
 }
 
 fn is_kept_from_the_keys(cluster: &Kube) {

@@ -3,6 +3,7 @@
 
 mod autoscaling;
 pub mod display;
+mod extras;
 pub mod facts;
 pub mod finding;
 pub mod findings;

@@ -10,6 +10,7 @@ use k8s_openapi::api::core::v1::{
 };
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use vaultyard_model::Cluster;
+use vaultyard_model::azure::AZURE_CLIENT_ID;
 use vaultyard_model::cluster::{Existing, Issuer, ServiceType};
 
 use super::affinity::{in_named_zones, spread_evenly, zones};
@@ -23,7 +24,7 @@ use super::pod::{
 };
 use super::release::Release;
 use super::server_configuration::hash;
-use super::stateful_set::{AZURE_CLIENT_ID, AZURE_IDENTITY, CONFIGURATION_HASH};
+use super::stateful_set::{AZURE_IDENTITY, CONFIGURATION_HASH};
 
 /// The container of a proxy.
 pub const PROXY: &str = "proxy";

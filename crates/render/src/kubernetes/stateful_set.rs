@@ -13,6 +13,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use vaultyard_model::Cluster;
+use vaultyard_model::azure::AZURE_CLIENT_ID;
 use vaultyard_model::bytes::Binary;
 use vaultyard_model::cluster::{Keys, Kubernetes, Plugin, Seal};
 
@@ -41,9 +42,6 @@ const WITHOUT_AWS_ROLE: &str = "eks.amazonaws.com/skip-containers";
 
 /// The pod label for which the webhook of Azure Workload Identity mounts a federated token.
 pub(super) const AZURE_IDENTITY: &str = "azure.workload.identity/use";
-
-/// The ServiceAccount annotation that names the Azure identity.
-pub(super) const AZURE_CLIENT_ID: &str = "azure.workload.identity/client-id";
 
 /// The pod annotation that lists the containers that get no Azure identity.
 const WITHOUT_AZURE_IDENTITY: &str = "azure.workload.identity/skip-containers";

@@ -33,6 +33,8 @@ pub struct Facts {
     pub classes: Option<Vec<Class>>,
     /// The state of the Secret with the files for the key encryption.
     pub key_files: KeyFilesSeen,
+    /// The ConfigMaps and Secrets of extra containers and volumes that do not exist.
+    pub absent_extras: Vec<Reference>,
     /// Whether the servers already exist, and so already have nodes and volumes.
     pub servers_exist: bool,
     /// The changes in the document that cannot be applied to the existing cluster.

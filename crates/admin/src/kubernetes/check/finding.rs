@@ -5,6 +5,7 @@ use std::fmt;
 use vaultyard_plan::change::Violation;
 use vaultyard_render::kubernetes::pod::ZONE;
 use vaultyard_runtime::shell::quoted;
+use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::access_review::Act;
 use vaultyard_target_kubernetes::apply::ApplyError;
 
@@ -93,6 +94,8 @@ pub enum Finding {
         /// The missing files.
         missing: Vec<Missing>,
     },
+    /// An extra container or volume needs this object, which does not exist.
+    AbsentExtra(Reference),
     /// A drain may evict the only server, causing an outage.
     NoBudget,
     /// The client ID of an Azure identity is not a GUID.
@@ -155,6 +158,7 @@ impl Finding {
             | Self::UnknownClass { since, .. } => *since == Placement::Open,
             Self::AwaitsNodes { .. }
             | Self::NoKeyFiles { .. }
+            | Self::AbsentExtra(_)
             | Self::NoBudget
             | Self::InvalidClientId(_) => false,
             _ => true,
@@ -239,6 +243,10 @@ impl fmt::Display for Finding {
                     missing.iter().map(from).collect::<String>()
                 )
             }
+            Self::AbsentExtra(object) => write!(
+                f,
+                "the servers' pods cannot start without {object}; create it, or correct its name in spec.servers"
+            ),
             Self::InvalidClientId(id) => write!(
                 f,
                 "pods cannot log in to Azure with the client ID {id:?}; replace it with the identity's GUID, which \

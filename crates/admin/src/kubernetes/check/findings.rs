@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use vaultyard_manifest::{API_VERSION, KIND};
 use vaultyard_model::Zone;
+use vaultyard_model::azure::{AZURE_CLIENT_ID, is_guid};
 use vaultyard_model::cluster::ObjectName;
 use vaultyard_render::kubernetes::server_pod;
 
@@ -34,6 +35,7 @@ pub fn evaluate(plan: &Wanted<'_>, facts: &Facts) -> Vec<Finding> {
         all.extend(volumes(plan, classes, facts.grown, since));
     }
     all.extend(key_files(plan, facts));
+    all.extend(facts.absent_extras.iter().cloned().map(Finding::AbsentExtra));
     all.extend(budget(plan));
     all.extend(client_id(plan));
     all
@@ -70,10 +72,8 @@ fn budget(plan: &Wanted<'_>) -> Option<Finding> {
 fn client_id(plan: &Wanted<'_>) -> Option<Finding> {
     let accounts =
         [&plan.cluster.servers.account_annotations, &plan.cluster.dns.account_annotations];
-    let mut ids = accounts.into_iter().filter_map(|it| it.get("azure.workload.identity/client-id"));
-    ids.find(|id| id.split('-').map(str::len).ne([8, 4, 4, 4, 12]))
-        .cloned()
-        .map(Finding::InvalidClientId)
+    let mut ids = accounts.into_iter().filter_map(|it| it.get(AZURE_CLIENT_ID));
+    ids.find(|id| !is_guid(id)).cloned().map(Finding::InvalidClientId)
 }
 
 /// Reports missing key files. Users or their tools provide them, possibly after `up`.
@@ -190,6 +190,7 @@ mod tests {
             autoscales: false,
             classes: Some(vec![Class { name: "fast".to_owned(), is_default: true, grows: false }]),
             key_files: KeyFilesSeen::NotNeeded,
+            absent_extras: Vec::new(),
             servers_exist: false,
             unfollowed: Vec::new(),
             grown: false,

@@ -17,7 +17,7 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 use super::facts::{self, Class, ExistingObject, Facts, KeyFilesSeen, Node, ObjectOwnership};
 use super::rights::{self, HandingOn};
-use super::{Wanted, autoscaling};
+use super::{Wanted, autoscaling, extras};
 use crate::kubernetes::install;
 
 /// The maximum number of concurrent requests.
@@ -58,6 +58,7 @@ pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
         autoscales,
         classes: classes.map(|classes| classes.iter().map(Class::read).collect()),
         key_files,
+        absent_extras: extras::absent(api, cluster).await?,
         servers_exist,
         unfollowed: unfollowed(api, cluster, followed.as_ref()).await?,
         grown: followed.is_some_and(|followed| change::grown(&followed, cluster)),

@@ -1,6 +1,7 @@
 //! The formats of the flags, and the prompts for those that are missing.
 
 use vaultyard_model::DnsName;
+use vaultyard_model::azure::is_guid;
 use vaultyard_model::cluster::{AwsRegion, GoogleName, ResourceGroup, ZoneId};
 use vaultyard_registry::ImageName;
 use vaultyard_runtime::failure::{Failure, Kind};
@@ -68,10 +69,7 @@ pub(super) const HOSTED_ZONE: Flag = Flag {
 pub(super) const SUBSCRIPTION: Flag = Flag {
     name: "--subscription",
     expected: "the ID of the Azure subscription, such as 01234567-89ab-cdef-0123-456789abcdef",
-    is_valid: |text| {
-        text.split('-').map(str::len).eq([8, 4, 4, 4, 12])
-            && text.chars().all(|it| it == '-' || it.is_ascii_hexdigit())
-    },
+    is_valid: is_guid,
 };
 pub(super) const RESOURCE_GROUP: Flag = Flag {
     name: "--resource-group",
