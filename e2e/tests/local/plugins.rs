@@ -150,9 +150,10 @@ pub(crate) fn a_plugin_version_is_rolled_out_or_back_and_an_unused_one_is_remove
 
 pub(crate) fn a_seal_whose_new_plugin_does_not_start_costs_one_server_until_it_is_rolled_back() {
     let home = Home::new();
-    let pin = home.write("pin", "1234\n");
+    // The test plugin does not load the library, but `check` requires it to exist.
+    let (pin, library) = (home.write("pin", "1234\n"), home.write("module.so", ""));
     let seal = format!(
-        "seal: {{pkcs11: {{lib: /none.so, tokenLabel: t, keyLabel: k, pinFile: {pin:?}}}}}"
+        "seal: {{pkcs11: {{lib: {library:?}, tokenLabel: t, keyLabel: k, pinFile: {pin:?}}}}}"
     );
     let kms = |version: &str, program: &str| {
         let (file, sum) = (plugins::program(program), checksum(program));
