@@ -1,10 +1,10 @@
 //! Builds the first release, whose clusters every later release must be able to take over.
 
 use std::os::unix::fs::symlink;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::shell;
+use crate::{builds, shell};
 
 const COMMIT: &str = "6dde5c0";
 
@@ -21,9 +21,8 @@ pub(crate) fn binary() -> Result<PathBuf, String> {
     git.current_dir(shell::root()).args(["archive", "--output"]).arg(&archive).arg(COMMIT);
     shell::run(&mut git)?;
     shell::run(Command::new("tar").arg("-xf").arg(&archive).arg("-C").arg(&source))?;
-    let mut build = shell::cargo();
-    build.current_dir(&source).args(["build", "--bin", "vaultyard", "--target-dir"]);
-    shell::run(build.arg(folder.join("build")))?;
+    let words = ["build", "--package", "vaultyard-cli", "--features", "fault-injection"];
+    shell::run(cargo(&folder).args(words))?;
     Ok(built)
 }
 
@@ -32,18 +31,24 @@ pub(crate) fn image() -> Result<String, String> {
     binary()?;
     let target = shell::root().join("target");
     let folder = target.join("released");
-    let source = folder.join("source");
-    let own = source.join("target");
+    let own = folder.join("source/target");
     std::fs::create_dir_all(&own).map_err(|error| shell::fault(&own, &error))?;
     for shared in ["test-cluster", "test-parts"] {
         let link = own.join(shared);
         shell::remove(&link)?;
         symlink(target.join(shared), &link).map_err(|error| shell::fault(&link, &error))?;
     }
-    let mut make = shell::cargo();
-    make.current_dir(&source).args(["run", "--quiet", "--package", "xtask", "--target-dir"]);
-    make.arg(folder.join("build")).args(["--", "cluster", "images", "--fault-injection"]);
+    let mut make = cargo(&folder);
+    make.args(["xtask", "cluster", "images", "--fault-injection"]);
     let said = String::from_utf8_lossy(&shell::output(&mut make)?).into_owned();
     let reference = said.lines().find_map(|line| line.strip_prefix("vaultyard "));
     reference.map(str::to_owned).ok_or_else(|| format!("no image was built: {said}"))
+}
+
+/// Returns a cargo command for its sources. Its xtask inherits the variables, so the image reuses the binary's crates.
+fn cargo(folder: &Path) -> Command {
+    let mut cargo = builds::cargo();
+    cargo.current_dir(folder.join("source")).env("CARGO_TARGET_DIR", folder.join("build"));
+    cargo.env("CARGO_PROFILE_DEV_DEBUG", "false");
+    cargo
 }
