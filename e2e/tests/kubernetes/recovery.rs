@@ -116,9 +116,14 @@ pub(crate) fn a_server_on_a_lost_node_is_fenced(machines: &Machines, cluster: &K
         assert!(!fencing.is_finished());
         machines.join(&node);
     });
-    confirmed(cluster, "recover", Some("promote/before"));
-    confirmed(cluster, "recover", Some("promote/after"));
     confirmed(cluster, "recover", None);
     assert_ne!(volume().unwrap()["uid"], old["uid"]);
+    assert_eq!(cluster.faults_of(&journal), []);
+
+    // The reconnected server can restore quorum before its kubelet stops it, so only another loss is sure to promote.
+    lose_volumes(cluster, &leader_and_standbys(cluster).1);
+    for point in [Some("promote/before"), Some("promote/after"), None] {
+        confirmed(cluster, "recover", point);
+    }
     assert_eq!(cluster.faults_of(&journal), []);
 }
