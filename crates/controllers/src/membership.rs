@@ -4,6 +4,7 @@
 //! A joining server is counted only once its pod has a DNS record. An early query is cached as a negative answer for
 //! several seconds, during which the leader cannot reach the server and backs off.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -46,6 +47,13 @@ pub(crate) fn largest(object: Option<&Value>, cluster: &Cluster) -> u8 {
 pub(crate) fn coming(object: &Value, cluster: &Cluster) -> Option<ServerName> {
     let coming = cluster.name.server_named(VaultCluster::new(object).status().coming.get()?)?;
     (recorded_replicas(object) == Some(coming.ordinal())).then_some(coming)
+}
+
+/// Returns the servers that the rollout works towards. None is removed while one joins: a StatefulSet has no gaps, so
+/// that would also delete the joining server's pod, which may be a voter by then.
+pub(crate) fn desired(object: &Value, cluster: &Cluster) -> BTreeSet<ServerName> {
+    let running = coming(object, cluster).map_or(0, |server| server.ordinal() + 1);
+    (0..running.max(cluster.servers.replicas.count())).map(|it| cluster.name.server(it)).collect()
 }
 
 /// Returns the leaving server, which must be the last one and absent from the document, so that write access to the
@@ -263,6 +271,18 @@ mod tests {
         assert_eq!(coming(&comes(3, 4), &cluster), None);
         assert_eq!(coming(&comes(3, 3), &sample::cluster(3)), Some(server(3)));
         assert_eq!(coming(&object(5, &replicas_patch(3)), &cluster), None);
+    }
+
+    #[test]
+    fn no_server_is_removed_while_another_joins() {
+        let ordinals = |replicas, status: &Value| {
+            let servers = desired(&object(replicas, status), &sample::cluster(replicas));
+            Vec::from_iter(servers.iter().map(ServerName::ordinal))
+        };
+        let joining = json!({STANDING: 2, COMING: "vault-2"});
+        assert_eq!(ordinals(1, &joining), [0, 1, 2]);
+        assert_eq!(ordinals(5, &joining), [0, 1, 2, 3, 4]);
+        assert_eq!(ordinals(1, &replicas_patch(3)), [0]);
     }
 
     #[test]

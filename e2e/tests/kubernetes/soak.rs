@@ -120,6 +120,11 @@ fn scaling_handles_a_document_change_midway() {
 }
 
 #[test]
+fn scaling_is_reverted_while_the_last_server_joins() {
+    measured("1, 2 and 1 servers, twice", scale::scaling_is_reverted_while_the_last_server_joins);
+}
+
+#[test]
 fn a_server_in_a_removed_zone_rejoins_in_another() {
     measured(
         "another zone, and a new volume",

@@ -82,11 +82,8 @@ pub(super) fn begin(
         names: context.names.clone(),
         software: cluster.servers.software,
         version: cluster.servers.version.clone(),
-        servers: cluster
-            .wanted()
-            .into_iter()
-            .chain(membership::coming(declared, cluster))
-            .collect(),
+        servers: membership::desired(declared, cluster),
+        declared_replicas: cluster.servers.replicas.count(),
         current_replicas: membership.servers,
         comes: membership.runs > membership.servers,
         generation: view.generation.unwrap_or_default(),

@@ -47,6 +47,27 @@ pub(crate) fn the_document_changes_while_scaling() {
     follows(&cluster, 3);
 }
 
+/// A quota holds back the third server: first for good, and then until the document no longer has it.
+pub(crate) fn scaling_is_reverted_while_the_last_server_joins() {
+    let cluster = Kube::declared_up(&declared("replicas: 1, "));
+    let _ = cluster.kubectl(&["create", "quota", "volumes", "--hard=persistentvolumeclaims=2"]);
+    let status = || cluster.object(&["vaultcluster", cluster.name()]).unwrap()["status"].take();
+    let is_held_back = || {
+        begins(&cluster, 3);
+        wait("the third server is joining", Duration::from_secs(120), || {
+            (status()["coming"] == *cluster.server(2)).then_some(())
+        });
+    };
+    is_held_back();
+    follows(&cluster, 1);
+    is_held_back();
+    begins(&cluster, 1);
+    let reverted = status();
+    assert!(reverted["standing"] == 2 && reverted["leaving"].is_null(), "{reverted:#}");
+    let _ = cluster.kubectl(&["delete", "quota", "volumes"]);
+    follows(&cluster, 1);
+}
+
 pub(crate) fn a_single_server_becomes_three_and_one_again_without_a_failed_request() {
     let cluster = Kube::declared_up(&declared("replicas: 1, "));
     follows(&cluster, 3);

@@ -50,9 +50,11 @@ pub(super) struct PodRollout {
     /// Checks whether a pod could be rescheduled on its node.
     pub(super) nodes: Nodes,
     pub(super) software: Software,
-    /// The declared version and servers.
+    /// The desired version and servers.
     pub(super) version: Version,
     pub(super) servers: BTreeSet<ServerName>,
+    /// The number of servers in the document, which may no longer include a joining one.
+    pub(super) declared_replicas: u8,
     /// The current number of servers, and whether another is joining.
     pub(super) current_replicas: u8,
     pub(super) comes: bool,
@@ -298,14 +300,16 @@ impl Rollout for PodRollout {
         if server.ordinal() != self.current_replicas {
             return Err(refused(&what, "it does not have the next ordinal"));
         }
-        let status = if self.comes {
-            if timeout(COMES, self.has_an_address(server)).await.is_err() {
-                return Err(refused(&what, "its pod has no address yet"));
-            }
+        let status = if !self.comes {
+            membership::comes(server)
+        } else if timeout(COMES, self.has_an_address(server)).await.is_ok() {
             sleep(NAMED).await;
             membership::replicas_patch(self.current_replicas + 1)
+        } else if server.ordinal() >= self.declared_replicas {
+            info!(%server, "cancelled the addition of a server whose pod did not start");
+            membership::replicas_patch(self.current_replicas)
         } else {
-            membership::comes(server)
+            return Err(refused(&what, "its pod has no address yet"));
         };
         let noted = self.object.patch_status(MANAGER, &status).await;
         noted.map(drop).map_err(|error| refused(&what, &error.to_string()))
