@@ -153,6 +153,12 @@ impl Machines<'static> {
 }
 
 impl Machines<'_> {
+    /// Makes the volumes of deleted clusters available again. The nodes have a fixed number of them.
+    #[track_caller]
+    pub fn recycle_volumes(&self) {
+        let _ = Said::from_command(&mut tool(&["volumes"])).done();
+    }
+
     /// Stops a component.
     #[track_caller]
     pub fn stop(&self, part: &Part) {

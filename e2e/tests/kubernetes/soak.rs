@@ -205,7 +205,9 @@ fn a_node_is_cut_off_for_two_minutes() {
 /// Each unsealer that reaches the fault point dies there once, and the cluster recovers automatically.
 #[test]
 fn unsealers_die_at_each_of_their_steps() {
-    let _machines = Machines::shared();
+    let machines = Machines::shared();
+    // One cluster per fault point takes more than half of all volumes.
+    machines.recycle_volumes();
     let points = Kube::declared("").vaultyard(&["fault-points"]).done();
     let points = points.lines().filter(|point| !ELSEWHERE.iter().any(|it| point.starts_with(it)));
     let open: Mutex<VecDeque<String>> = Mutex::new(points.map(str::to_owned).collect());
@@ -223,6 +225,7 @@ fn unsealers_die_at_each_of_their_steps() {
             });
         }
     });
+    machines.recycle_volumes();
     let failed = failed.into_inner().expect("a list");
     assert!(failed.is_empty(), "no whole cluster after {failed:#?}");
 }
