@@ -276,7 +276,7 @@ mod tests {
     #[test]
     fn no_server_is_removed_while_another_joins() {
         let ordinals = |replicas, status: &Value| {
-            let servers = desired(&object(replicas, status), &sample::cluster(replicas));
+            let servers = desired(&object(replicas, status), &sample::cluster(u64::from(replicas)));
             Vec::from_iter(servers.iter().map(ServerName::ordinal))
         };
         let joining = json!({STANDING: 2, COMING: "vault-2"});
