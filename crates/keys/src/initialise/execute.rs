@@ -225,6 +225,7 @@ impl Unsealer {
                 Ok(Taken::Refused(why)) => refused = refused.or(Some(why)),
                 Ok(Taken::TooFew(wanted)) => needed = wanted,
                 Err(error) => {
+                    self.memory.challenge_failed = is_failed_challenge(&error);
                     let silent = matches!(error, CallError::NoAnswer(_));
                     self.memory.unanswered =
                         if silent { self.memory.unanswered.saturating_add(1) } else { 0 };
@@ -248,6 +249,7 @@ impl Unsealer {
     fn were_given(&mut self, keys: &Keys, now: Timestamp) -> Done {
         let Header { generation, rekey, .. } = &keys.header;
         self.memory.unanswered = 0;
+        self.memory.challenge_failed = false;
         self.memory.refused = None;
         self.memory.verified_generation = Some(generation.clone());
         let (keys, rekey, process) = (generation.clone(), *rekey, self.pid());
@@ -297,6 +299,7 @@ impl Unsealer {
     }
 
     async fn join(&mut self, leader: &str, now: Timestamp) -> Done {
+        self.memory.challenge_failed = false;
         let joined = self.ports.own.join(leader, &self.subject.authority).await;
         joined.map_err(|error| passing(format!("the server {error}")))?;
         self.memory.join_requested_at = Some(now);
@@ -317,6 +320,11 @@ fn after(all: &[Keys], tried: Option<Option<u32>>) -> impl Iterator<Item = &Keys
     let tried = all.iter().position(|keys| Some(keys.header.rekey) == tried);
     let (before, after) = all.split_at(tried.map_or(0, |tried| tried + 1));
     after.iter().chain(before)
+}
+
+/// Returns whether the server's request to complete its join was refused, or did not reach the leader.
+fn is_failed_challenge(error: &CallError) -> bool {
+    matches!(error, CallError::Refused { errors, .. } if errors.iter().any(|it| it.contains("raft/bootstrap/answer")))
 }
 
 /// Returns whether the errors mean that the server's data is encrypted with other keys. The status alone is not enough:

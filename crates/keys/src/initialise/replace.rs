@@ -50,6 +50,7 @@ impl Unsealer {
         self.memory.idle_since = None;
         self.memory.uninitialised_since = None;
         self.memory.join_requested_at = None;
+        self.memory.challenge_failed = false;
         self.memory.outside_since = None;
     }
 }

@@ -170,6 +170,8 @@ pub struct Memory {
     pub keys_since: Option<Timestamp>,
     /// When the server was last asked to join.
     pub join_requested_at: Option<Timestamp>,
+    /// Whether the server failed to answer the challenge of that join, and needs a new one.
+    pub challenge_failed: bool,
     /// The number of consecutive unanswered unseal requests.
     pub unanswered: u32,
     /// When the unresponsive server stopped making progress.

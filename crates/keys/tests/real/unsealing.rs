@@ -77,6 +77,28 @@ async fn three_servers_form_one_cluster_and_a_killed_one_recovers() {
     println!("killed standby, start to 429: {took:?}");
 }
 
+/// The leader keeps join challenges only in memory (Vault, `handleRaftBootstrapChallengeWrite`).
+#[tokio::test]
+async fn a_server_joins_again_if_the_leader_has_lost_its_challenge() {
+    let servers = Servers::start(2);
+    let mut unsealers = servers.unsealers(Arc::new(NoFaults)).await;
+    until_all_unsealed(&mut unsealers[..1]).await;
+    let begun = Instant::now();
+    loop {
+        let round = unsealers[1].reconcile(Timestamp::now()).await;
+        if round.did.is_some_and(|step| step.name() == "join") {
+            break;
+        }
+        assert!(begun.elapsed() < LONG);
+        tokio::time::sleep(round.next).await;
+    }
+    servers.hosts[0].kill();
+    servers.hosts[0].start();
+    let did = until_all_unsealed(&mut unsealers).await;
+    assert!(did[1].contains(&"join") && !did[1].contains(&"wipe"), "{did:?}");
+    assert_eq!(states(&servers).await, [State::Standby, State::Active]);
+}
+
 /// Dies at a point, once.
 struct DiesAt(Mutex<Option<&'static str>>);
 

@@ -100,6 +100,7 @@ prop_compose! {
             uninitialised_since,
             keys_since,
             join_requested_at,
+            challenge_failed: false,
             tried: None,
             unanswered: hang.0,
             idle_since: hang.1,
@@ -548,6 +549,19 @@ fn a_server_without_data_joins_the_current_leader_with_a_delay_between_attempts(
             if again { Decision::Do(step.clone()) } else { Decision::Hold(Waiting::ToJoin.into()) };
         assert_eq!(decide(&joins), expected);
     }
+}
+
+#[test]
+fn a_failed_challenge_is_renewed_but_never_delays_an_unseal() {
+    let mut sealed = half_joined(Own::Sealed { threshold: 3 }, 0, 0);
+    sealed.memory.challenge_failed = true;
+    sealed.leader = Some(None);
+    assert_eq!(decide(&sealed), Decision::Do(Step::Unseal));
+    let leader = "https://leader:8200".to_owned();
+    sealed.leader = Some(Some(leader.clone()));
+    assert_eq!(decide(&sealed), Decision::Do(Step::Join { leader }));
+    sealed.memory.join_requested_at = Some(now());
+    assert_eq!(decide(&sealed), Decision::Do(Step::Unseal));
 }
 
 /// Returns a fresh initialising server that has failed `times` times, last `seconds_ago`.

@@ -120,6 +120,13 @@ fn is_stuck(seen: &UnsealFacts, time: SignedDuration) -> bool {
 }
 
 fn sealed(seen: &UnsealFacts, keys: &Generation) -> Decided {
+    // A join challenge is lost when the leader changes, but the server keeps answering it at every unseal.
+    if seen.memory.challenge_failed {
+        match join(seen) {
+            Err(Decision::Hold(_)) => {}
+            decided => return decided,
+        }
+    }
     if let Some(refused) = &seen.memory.refused {
         let these = refused.keys == *keys;
         if these && refused.times >= 2 && seen.is_recent(refused.at, REFUSED_RETRY) {
