@@ -131,6 +131,7 @@ fn exec(layout: &Layout, programs: &Programs, program: &str, words: &[&str]) -> 
     for name in ["KUBECONFIG", "VAULTYARD_TEST_KUBECONFIG"] {
         command.env(name, layout.kubernetes("admin.conf"));
     }
+    command.env("KUBECACHEDIR", layout.kubectl_cache());
     let mut path = format!("{}:{path}", programs.folder.display());
     if let Some(loaded) = images::loaded(layout) {
         // Tests that run the server image also need the matching CLI.

@@ -152,7 +152,7 @@ pub(super) fn deciders(layout: &Layout, programs: &Programs) -> [Daemon; 2] {
 pub(super) fn kubectl(layout: &Layout, programs: &Programs) -> Command {
     let mut command = within(FABRIC, programs.path("kubectl"));
     command.arg("--kubeconfig").arg(layout.kubernetes("super-admin.conf"));
-    command.arg("--cache-dir").arg(layout.state.join("kubectl-cache"));
+    command.arg("--cache-dir").arg(layout.kubectl_cache());
     command
 }
 

@@ -94,6 +94,12 @@ impl Layout {
         self.state.join("kubernetes").join(file)
     }
 
+    /// kubectl caches API discovery by server address, which test clusters of different versions share. This cache is
+    /// deleted with the cluster.
+    pub(super) fn kubectl_cache(&self) -> PathBuf {
+        self.state.join("kubectl-cache")
+    }
+
     /// A certificate or key of the control plane.
     pub(super) fn pki(&self, file: &str) -> PathBuf {
         self.kubernetes("pki").join(file)
