@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Extras, VariableValue, VolumeSource};
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::Failure;
 use vaultyard_target_kubernetes::kind::{CONFIG_MAP, SECRET};
-use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
+use vaultyard_target_kubernetes::{Api, Reference};
+
+use super::observe::{Look, look};
 
 /// Returns the objects that the servers' pods would wait for. One that we may not read is assumed to exist.
 pub(super) async fn absent(api: &Api, cluster: &Cluster) -> Result<Vec<Reference>, Failure> {
@@ -14,11 +16,15 @@ pub(super) async fn absent(api: &Api, cluster: &Cluster) -> Result<Vec<Reference
     let mut absent = Vec::new();
     for name in maps {
         let map = Reference::within(CONFIG_MAP, cluster.namespace.as_str(), name);
-        absent.extend(is_absent(api.get(&map).await)?.then_some(map));
+        if let Look::At(None) = look(api, &map).await? {
+            absent.push(map);
+        }
     }
     for name in secrets {
         let secret = Reference::within(SECRET, cluster.namespace.as_str(), name);
-        absent.extend(is_absent(api.secret_entries(&secret).await)?.then_some(secret));
+        if let Look::At(None) = Look::from_response(api.secret_entries(&secret).await)? {
+            absent.push(secret);
+        }
     }
     Ok(absent)
 }
@@ -39,13 +45,4 @@ fn sources(extras: &Extras) -> (BTreeSet<&str>, BTreeSet<&str>) {
         }
     }
     (maps, secrets)
-}
-
-fn is_absent<T>(response: Result<Option<T>, ApiError>) -> Result<bool, Failure> {
-    match response {
-        Ok(object) => Ok(object.is_none()),
-        Err(ApiError { reason: Reason::NoNamespace { .. }, .. }) => Ok(true),
-        Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(false),
-        Err(error) => Err(failed(error)),
-    }
 }

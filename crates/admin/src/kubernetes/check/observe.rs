@@ -101,12 +101,10 @@ async fn key_files(api: &Api, cluster: &Cluster) -> Result<KeyFilesSeen, Failure
     };
     let names = Names::for_cluster(cluster);
     let secret = Reference::within(SECRET, names.namespace(), &wanted.secret);
-    match api.secret_entries(&secret).await {
-        Ok(entries) => Ok(entries.map_or(KeyFilesSeen::Absent, KeyFilesSeen::Entries)),
-        Err(ApiError { reason: Reason::NoNamespace { .. }, .. }) => Ok(KeyFilesSeen::Absent),
-        Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(KeyFilesSeen::Hidden),
-        Err(error) => Err(failed(error)),
-    }
+    Ok(match Look::from_response(api.secret_entries(&secret).await)? {
+        Look::At(entries) => entries.map_or(KeyFilesSeen::Absent, KeyFilesSeen::Entries),
+        Look::NoSuchKind | Look::Hidden => KeyFilesSeen::Hidden,
+    })
 }
 
 /// Returns the state of each of these objects, in the same order.
@@ -148,10 +146,22 @@ async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec
 }
 
 /// The result of reading an object.
-pub(super) enum Look {
-    At(Option<Value>),
+pub(super) enum Look<T = Value> {
+    At(Option<T>),
     NoSuchKind,
     Hidden,
+}
+
+impl<T> Look<T> {
+    pub(super) fn from_response(response: Result<Option<T>, ApiError>) -> Result<Self, Failure> {
+        match response {
+            Ok(found) => Ok(Self::At(found)),
+            Err(ApiError { reason: Reason::NoNamespace { .. }, .. }) => Ok(Self::At(None)),
+            Err(ApiError { reason: Reason::UnknownKind { .. }, .. }) => Ok(Self::NoSuchKind),
+            Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(Self::Hidden),
+            Err(error) => Err(failed(error)),
+        }
+    }
 }
 
 pub(super) async fn look_at_definition(api: &Api, name: &str) -> Result<Look, Failure> {
@@ -161,13 +171,7 @@ pub(super) async fn look_at_definition(api: &Api, name: &str) -> Result<Look, Fa
 }
 
 pub(super) async fn look(api: &Api, object: &Reference) -> Result<Look, Failure> {
-    match api.get(object).await {
-        Ok(found) => Ok(Look::At(found)),
-        Err(ApiError { reason: Reason::NoNamespace { .. }, .. }) => Ok(Look::At(None)),
-        Err(ApiError { reason: Reason::UnknownKind { .. }, .. }) => Ok(Look::NoSuchKind),
-        Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(Look::Hidden),
-        Err(error) => Err(failed(error)),
-    }
+    Look::from_response(api.get(object).await)
 }
 
 /// Lists all objects of a kind. Returns `None` without permission.
