@@ -77,7 +77,7 @@ prop_compose! {
         refused in prop::option::of((generation(), at(), 1..4_u32)),
         uninitialised_since in prop::option::of(long_ago()),
         keys_since in prop::option::of(long_ago()),
-        join_requested_at in prop::option::of(at()),
+        (join_requested_at, challenge_failed) in (prop::option::of(at()), prop::bool::weighted(0.2)),
         hang in (0..4_u32, prop::option::of(long_ago()), prop::option::of(prop::sample::select(
             vec![Wipe::HalfJoined, Wipe::ForeignData, Wipe::TakenOut],
         ))),
@@ -100,7 +100,7 @@ prop_compose! {
             uninitialised_since,
             keys_since,
             join_requested_at,
-            challenge_failed: false,
+            challenge_failed,
             tried: None,
             unanswered: hang.0,
             idle_since: hang.1,
@@ -279,7 +279,8 @@ fn check(seen: &UnsealFacts, step: &Step) -> Result<(), TestCaseError> {
             prop_assert_eq!(volume().released, None);
         }
         Step::Join { leader } => {
-            prop_assert_eq!(&seen.own, &Own::Uninitialised);
+            let retries = matches!(seen.own, Own::Sealed { .. }) && seen.memory.challenge_failed;
+            prop_assert!(seen.own == Own::Uninitialised || retries);
             prop_assert_eq!(&seen.leader, &Some(Some(leader.clone())));
             // The initialising server and auto-unseal servers join only once keys exist.
             let first = seen.server.initialises() || seen.kind == KeyKind::Recovery;
