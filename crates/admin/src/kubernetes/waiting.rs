@@ -8,8 +8,9 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::controllers;
 use vaultyard_render::kubernetes::labels::INSTANCE;
 use vaultyard_render::kubernetes::server_pod::DATA;
+use vaultyard_target_kubernetes::Api;
 use vaultyard_target_kubernetes::kind::{EVENT, POD};
-use vaultyard_target_kubernetes::{Api, pods};
+use vaultyard_target_kubernetes::pods::{self, Waits};
 
 /// Adds the API server's reason for refusing a pod to the status, if the user may read it.
 pub(crate) async fn explained(api: &Api, names: &Names, mut status: Status) -> Status {
@@ -68,8 +69,9 @@ fn not_created(
     deployed.chain(placed).next()
 }
 
+/// Describes an unready pod. One with a known cause comes first, because the others may only be waiting for it.
 fn not_ready(pods: &[Value], events: &[Value]) -> Option<String> {
-    pods.iter().find_map(|pod| {
+    let unready = pods.iter().filter_map(|pod| {
         let name = name(pod);
         let claim = format!("{DATA}-{name}");
         let about = events.iter().filter(|event| {
@@ -77,8 +79,11 @@ fn not_ready(pods: &[Value], events: &[Value]) -> Option<String> {
             *object == *name || *object == *claim
         });
         let about: Vec<_> = about.cloned().collect();
-        Some(format!("{name} {}", pods::waits(pod, &about)?))
-    })
+        Some((name, pods::waits(pod, &about)?))
+    });
+    let (name, why) =
+        unready.min_by_key(|(_, why)| matches!(why, Waits::Starting | Waits::NotReady { .. }))?;
+    Some(format!("{name} {why}"))
 }
 
 fn name(pod: &Value) -> &str {
@@ -107,6 +112,18 @@ mod tests {
         assert!(why.starts_with("vault-1 cannot be created: pods \"vault-1\" is forbidden"));
         let both = [pod("vault-0"), pod("vault-1")];
         assert_eq!(not_created(&both, &events, &[], &servers), None);
+    }
+
+    #[test]
+    fn an_unschedulable_pod_is_reported_before_one_that_waits_for_it() {
+        let starting = json!({"metadata": {"name": "vault-0"}});
+        let unschedulable = json!({"metadata": {"name": "vault-1"}, "status": {"conditions": [
+            {"type": "PodScheduled", "status": "False", "message": "no volume is available"},
+        ]}});
+        let pods = [starting, unschedulable];
+        let why = not_ready(&pods, &[]).unwrap();
+        assert!(why.starts_with("vault-1 ") && why.contains("no volume is available"), "{why}");
+        assert!(not_ready(&pods[..1], &[]).unwrap().starts_with("vault-0 "));
     }
 
     #[test]
