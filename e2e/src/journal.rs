@@ -10,20 +10,23 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
-use tokio::time::{Instant as TokioInstant, sleep_until};
+use tokio::time::{Instant as TokioInstant, MissedTickBehavior, interval_at, sleep};
 
 use crate::verdict::{self, Entry, Fault, Found, Outcome};
 use crate::{Access, Answer, Client, NoAnswer};
 
 /// How long clients may go without success. Longer than an election.
 const TIMEOUT: Duration = Duration::from_secs(60);
+/// The minimum delay after a failed write.
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The write load.
 #[derive(Debug, Clone, Copy)]
 pub struct Pace {
     /// The number of clients, each with its own connection and one request at a time.
     pub writers: usize,
-    /// The interval between the starts of a client's writes.
+    /// The interval between the starts of a client's writes. The clients take turns within it, because a planned
+    /// leader change can be shorter than the interval, and would otherwise fall between two rounds of writes.
     pub every: Duration,
 }
 
@@ -78,9 +81,11 @@ pub fn start(access: &Access, pace: Pace) -> Writing {
     static RUNS: AtomicUsize = AtomicUsize::new(0);
     let run = RUNS.fetch_add(1, Ordering::Relaxed);
     let shared = Arc::new(Shared::default());
+    let now = TokioInstant::now();
     let client = |number| {
         let name = format!("{run}-{number}");
-        runtime().spawn(write(Client::new(access), name, pace.every, Arc::clone(&shared)))
+        let first = now + pace.every.mul_f64(number as f64 / pace.writers as f64);
+        runtime().spawn(write(Client::new(access), name, first, pace.every, Arc::clone(&shared)))
     };
     Writing { clients: (0..pace.writers).map(client).collect(), shared, began: Instant::now() }
 }
@@ -266,27 +271,32 @@ fn once(access: &Access, method: Method, place: &str, body: &Value) -> Answer {
 async fn write(
     mut client: Client,
     name: String,
+    first: TokioInstant,
     every: Duration,
     shared: Arc<Shared>,
 ) -> Vec<(Entry, Instant)> {
     let mut notes = Vec::new();
-    let mut next = TokioInstant::now();
+    let mut turns = interval_at(first, every);
+    // Clients that were held together return to their own turns.
+    turns.set_missed_tick_behavior(MissedTickBehavior::Skip);
     while !shared.stop.load(Ordering::Relaxed) {
-        sleep_until(next).await;
-        next = TokioInstant::now().max(next + every);
+        turns.tick().await;
         let number = notes.len();
         let (key, value) = (format!("{name}-{number}"), format!("value {number} of {name}"));
         shared.in_flight.fetch_add(1, Ordering::Relaxed);
         let answer = client.send(Method::POST, &place(&key), &content(&value)).await;
         shared.in_flight.fetch_sub(1, Ordering::Relaxed);
         let outcome = outcome(&answer);
-        if outcome == Outcome::Acknowledged {
-            shared.acknowledged.fetch_add(1, Ordering::Relaxed);
-        } else {
+        let has_failed = outcome != Outcome::Acknowledged;
+        if has_failed {
             *shared.trouble.lock().unwrap() = Some(outcome.clone());
-            next += Duration::from_millis(50);
+        } else {
+            shared.acknowledged.fetch_add(1, Ordering::Relaxed);
         }
         notes.push((Entry { key, value, outcome }, Instant::now()));
+        if has_failed {
+            sleep(RETRY_DELAY).await;
+        }
     }
     notes
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use vaultyard_e2e::journal::Pace;
 use vaultyard_e2e::kubernetes::{Kube, Machines, PATIENT, image};
 use vaultyard_e2e::{Status, journal, wait};
 
@@ -11,6 +12,8 @@ use vaultyard_e2e::{Status, journal, wait};
 const TAKEN_OVER: Duration = Duration::from_secs(150);
 /// Timeout for a version change to start, which includes its plan and the replacement of the controllers.
 const BEGUN: Duration = Duration::from_secs(150);
+/// A write every 25 ms, so that one arrives during the leader change, which can take less than 100 ms.
+const FREQUENT: Pace = Pace { writers: 4, every: Duration::from_millis(100) };
 /// An invalid duration that prevents servers from starting.
 const BROKEN: &str = "configuration: {max_lease_ttl: nonsense}, ";
 
@@ -27,7 +30,8 @@ fn pods(cluster: &Kube) -> BTreeSet<String> {
 
 pub(crate) fn a_configuration_is_rolled_out_and_a_broken_one_is_rolled_back() {
     let cluster = Kube::patient();
-    let writing = cluster.start_writing();
+    journal::provide(&cluster.access());
+    let writing = journal::start(&cluster.access(), FREQUENT);
     writing.wait_for(50);
     let first = pods(&cluster);
     a_log_level_is_reloaded(&cluster);
