@@ -2,6 +2,7 @@
 
 mod apply;
 mod build_status;
+mod extra_containers;
 mod nodes;
 mod observe;
 mod operations;

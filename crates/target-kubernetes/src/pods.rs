@@ -217,6 +217,20 @@ pub fn last_end(pod: &Value, container: &str) -> Option<LastEnd> {
     container::last_end(status)
 }
 
+/// Returns why one of the pod's containers has failed or cannot start. One that is still being created has not failed.
+pub fn failure(pod: &Value, container: &str) -> Option<Waits> {
+    let status = containers(pod).find(|it| it["name"] == container)?;
+    // A crashing container alternates between this state and `CrashLoopBackOff`.
+    let has_exited =
+        status["state"]["terminated"].is_object() && pod["metadata"]["deletionTimestamp"].is_null();
+    if has_exited { Some(crashes(status)) } else { container_waits(status) }
+}
+
+fn crashes(status: &Value) -> Waits {
+    let restarts = status["restartCount"].as_u64().unwrap_or_default();
+    Waits::Crashes { container: text(&status["name"]), end: crash(status), restarts }
+}
+
 /// Returns what prevents this container from running, if anything.
 fn container_waits(status: &Value) -> Option<Waits> {
     let waiting = &status["state"]["waiting"];
@@ -233,11 +247,7 @@ fn container_waits(status: &Value) -> Option<Waits> {
             Some(Waits::NotStarted { container, message })
         }
         // Kubelet stops a container whose hook failed. The container's last output is shorter than kubelet's message.
-        "CrashLoopBackOff" | "PostStartHookError" => Some(Waits::Crashes {
-            container,
-            end: crash(status),
-            restarts: status["restartCount"].as_u64().unwrap_or_default(),
-        }),
+        "CrashLoopBackOff" | "PostStartHookError" => Some(crashes(status)),
         _ => None,
     }
 }

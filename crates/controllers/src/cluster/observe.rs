@@ -85,7 +85,8 @@ pub(super) struct Scene<'a> {
     /// The state of the other controllers.
     pub(super) certificates: OtherController,
     pub(super) image_watch: OtherController,
-    pods: BTreeMap<ServerName, Value>,
+    /// The pod of each server.
+    pub(super) pods: BTreeMap<ServerName, Value>,
     /// The nodes whose zones have yet to be read, by server.
     unlocated: BTreeMap<ServerName, String>,
     /// The servers' StatefulSet.

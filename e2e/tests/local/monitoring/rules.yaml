@@ -229,6 +229,9 @@ VaultyardStalled:
 VaultyardObjectsRefused:
   fires: [OptionalObjectsApplied False Refused]
   quiet: [OptionalObjectsApplied True Applied]
+VaultyardExtraContainerFailing:
+  fires: [ExtraContainersHealthy False Failing]
+  quiet: [ExtraContainersHealthy True NoFailure]
 VaultyardPublicCertificateExpiring:
   fires:
   - certificates vaultyard_certificate_expiry_timestamp_seconds{certificate="public"} 9000

@@ -1223,6 +1223,18 @@ spec:
           The rest of the cluster is unaffected. `vaultyard status` shows the API
           server's error.
         runbook_url: docs/monitoring.md#vaultyardobjectsrefused
+    - alert: VaultyardExtraContainerFailing
+      expr: >-
+        max(vaultyard_condition{type="ExtraContainersHealthy",status="False",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: "vault/vault: an extra container is failing"
+        description: >-
+          Its pod is not ready, which can block node drains and rollouts. Run `vaultyard
+          status` for the cause.
+        runbook_url: docs/monitoring.md#vaultyardextracontainerfailing
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -75,7 +75,7 @@ const CHANGES: [Row; 4] = [
 ];
 
 /// The alerts on conditions that exist only on Kubernetes.
-const KUBERNETES: [Row; 3] = [
+const KUBERNETES: [Row; 4] = [
     Row {
         name: "VaultyardUnreachable",
         matchers: r#"type="Reachable",reason="Unreachable""#,
@@ -99,5 +99,14 @@ const KUBERNETES: [Row; 3] = [
         severity: WARNING,
         summary: "the API server rejects an Ingress, Gateway or monitoring object",
         description: "The rest of the cluster is unaffected. `vaultyard status` shows the API server's error.",
+    },
+    Row {
+        name: "VaultyardExtraContainerFailing",
+        matchers: r#"type="ExtraContainersHealthy",status="False""#,
+        lasting: "15m",
+        severity: WARNING,
+        summary: "an extra container is failing",
+        description: "Its pod is not ready, which can block node drains and rollouts. Run `vaultyard status` \
+            for the cause.",
     },
 ];
