@@ -552,6 +552,14 @@ spec:
                               type: string
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               maxLength: 253
+                            defaultMode:
+                              description: |-
+                                The permissions of the files, such as `0o755` (493) for scripts.
+
+                                Default: 0o644.
+                              type: integer
+                              minimum: 0
+                              maximum: 511
                         secret:
                           description: |-
                             A Secret in the servers' namespace, other than those with the cluster's keys and certificates.
@@ -566,6 +574,14 @@ spec:
                               type: string
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               maxLength: 253
+                            defaultMode:
+                              description: |-
+                                The permissions of the files, such as `0o755` (493) for scripts.
+
+                                Default: 0o440.
+                              type: integer
+                              minimum: 0
+                              maximum: 511
                         emptyDir:
                           description: |-
                             An empty directory that lasts as long as the pod.
@@ -2512,6 +2528,12 @@ spec:
                         enum:
                         - Cluster
                         - Local
+                      loadBalancerClass:
+                        description: |-
+                          The implementation of the load balancer, such as `service.k8s.aws/nlb`. Only for the type `LoadBalancer`, and immutable while the Service has that type.
+
+                          Default: the default of the Kubernetes cluster.
+                        type: string
                       loadBalancerSourceRanges:
                         description: |-
                           The networks that may connect to the load balancer. Only for the type `LoadBalancer`.
@@ -2527,6 +2549,8 @@ spec:
                       message: nodePort requires the type NodePort or LoadBalancer
                     - rule: "!has(self.externalTrafficPolicy) || has(self.type) && self.type != 'ClusterIP'"
                       message: externalTrafficPolicy requires the type NodePort or LoadBalancer
+                    - rule: "!has(self.loadBalancerClass) || has(self.type) && self.type == 'LoadBalancer'"
+                      message: loadBalancerClass requires the type LoadBalancer
                     - rule: "!has(self.loadBalancerSourceRanges) || size(self.loadBalancerSourceRanges) == 0 || has(self.type) && self.type == 'LoadBalancer'"
                       message: loadBalancerSourceRanges requires the type LoadBalancer
                   className:

@@ -13,6 +13,7 @@ mod monitoring;
 mod plugins;
 mod resources;
 mod seal;
+mod service;
 mod snapshots;
 mod storage;
 
@@ -156,6 +157,9 @@ pub enum Rule {
         /// The types that support it.
         types: &'static str,
     },
+    /// The API server would reject the Service.
+    #[error("the class of the load balancer is not a valid name")]
+    InvalidLoadBalancerClass,
     /// The target annotation of the Service cannot become DNS records.
     #[error("the target must be one host name, or IP addresses separated by commas")]
     InvalidTarget,

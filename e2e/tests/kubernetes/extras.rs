@@ -1,11 +1,12 @@
 //! Extra containers and volumes, and a Service of the type `NodePort`.
 
+use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{BRIDGE, Kube, Machines, image};
-use vaultyard_e2e::{Authority, Said, wait};
+use vaultyard_e2e::{Authority, Said, Status, wait};
 
 use crate::permissions::policy::is_refused;
 use crate::public_certificate::{answered, provide_files};
@@ -30,7 +31,7 @@ fn a_cluster_has_a_sidecar_without_its_keys_and_is_published_at_its_nodes() {
     ]);
     let servers = json!({
         "replicas": 1,
-        "extraVolumes": [{"name": "files", "configMap": {"name": "files"}}],
+        "extraVolumes": [{"name": "files", "configMap": {"name": "files-map", "defaultMode": 0o755}}],
         "extraVolumeMounts": mounts,
         "extraContainers": [{"name": "sidecar", "image": image("pause"), "args": [SERVERS_ARGUMENT, "'\"\\"], "env": variables, "volumeMounts": mounts}],
     });
@@ -43,13 +44,14 @@ fn a_cluster_has_a_sidecar_without_its_keys_and_is_published_at_its_nodes() {
     let cluster = Kube::declared(&spec(&format!("nodePort: {NODE_PORT}")));
     provide_files(&cluster, &authority);
     assert_eq!(warnings(&cluster), [true, true]);
-    let _ = cluster.kubectl(&["create", "configmap", "files", "--from-literal=greeting=hello"]);
+    let _ = cluster.kubectl(&["create", "configmap", "files-map", "--from-literal=greeting=hello"]);
     let _ = cluster.kubectl(&["create", "secret", "generic", "login", "--from-literal=token=abc"]);
     assert_eq!(warnings(&cluster), [false, false]);
     let up = cluster.up(&[]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());
     assert_eq!(cluster.plan(&["--detailed-exitcode"]).code, Some(0));
     is_kept_from_the_keys(&cluster);
+    another_cluster_cannot_have_the_node_port(&cluster);
 
     let (name, node) = (cluster.name(), answered(cluster.name(), &authority));
     assert_eq!(cluster.pod(&cluster.server(0)).unwrap()["status"]["hostIP"], *node);
@@ -67,9 +69,7 @@ fn a_cluster_has_a_sidecar_without_its_keys_and_is_published_at_its_nodes() {
         .done();
 
     // The pod waits for this ConfigMap, and the next change must replace it nevertheless.
-    cluster.declare(
-        &spec("").replace(r#""configMap":{"name":"files"}"#, r#""configMap":{"name":"typo"}"#),
-    );
+    cluster.declare(&spec("").replace("files-map", "typo"));
     let _ = cluster.apply_within("5s", &["--yes"]);
     wait("the pod names the missing ConfigMap", Duration::from_secs(120), || {
         cluster.pod(&cluster.server(0))?["spec"]["volumes"]
@@ -82,13 +82,34 @@ fn a_cluster_has_a_sidecar_without_its_keys_and_is_published_at_its_nodes() {
     wait("the declared target is published", Duration::from_secs(60), || {
         (answered(name, &authority) == "192.0.2.9").then_some(())
     });
+    a_failing_sidecar_is_reported(&cluster);
+}
+
+fn another_cluster_cannot_have_the_node_port(cluster: &Kube) {
+    let other = Kube::declared(&format!(
+        "  ingress: {{service: {{type: NodePort, nodePort: {NODE_PORT}}}}}\n"
+    ));
+    let refused = other.up(&[]);
+    let holder = format!("{NODE_PORT} is used by the Service {}", cluster.name());
+    assert!(refused.code == Some(2) && refused.stderr.contains(&holder), "{refused:#?}");
+}
+
+fn a_failing_sidecar_is_reported(cluster: &Kube) {
+    let is_healthy = |status: &Status| status.holds("ExtraContainersHealthy");
+    assert_eq!(is_healthy(&cluster.wait_until_ready()), Some(true));
+    // The kubelet restarts a container at once after its first exit, and delays the later restarts.
+    wait("the failure is reported", Duration::from_secs(120), || {
+        cluster.try_kill_pod(cluster.name(), &cluster.server(0), "sidecar");
+        let status = cluster.vaultyard(&["status"]);
+        status.stdout.contains("its container sidecar was killed by signal 9").then_some(())
+    });
 }
 
 /// Returns whether `check` warns about the ConfigMap, and about the Secret.
 fn warnings(cluster: &Kube) -> [bool; 2] {
     let checked = cluster.check(&[]);
     let output = checked.stdout + &checked.stderr;
-    ["without the ConfigMap files", "without the Secret login"].map(|it| output.contains(it))
+    ["without the ConfigMap files-map", "without the Secret login"].map(|it| output.contains(it))
 }
 
 fn is_kept_from_the_keys(cluster: &Kube) {
@@ -100,6 +121,9 @@ fn is_kept_from_the_keys(cluster: &Kube) {
     for container in ["server", "sidecar"] {
         assert_eq!(read(format!("{}/root/etc/files/greeting", process(container))), "hello");
     }
+    let file =
+        std::fs::metadata(format!("{}/root/etc/files/greeting", process("sidecar"))).unwrap();
+    assert_eq!(file.permissions().mode() & 0o777, 0o755);
     assert!(read(format!("{}/status", process("sidecar"))).contains("Uid:\t65533\t"));
     let variables = read(format!("{}/environ", process("sidecar")));
     assert!(variables.contains(&format!("POD={pod}\0")) && variables.contains("TOKEN=abc\0"));

@@ -83,8 +83,9 @@ fn stop_assigning_users(cluster: &Kube) {
 fn a_cluster_runs_as_the_user_that_openshift_assigns_behind_a_load_balancer() {
     let _machines = Machines::shared();
     let pods = "  kubernetes: {platform: openshift, servers: {podLabels: {tier: secrets}}}\n";
-    let service = "{type: LoadBalancer, externalTrafficPolicy: Local, annotations: {example.test/internal: 'true'}}";
-    let cluster = Kube::declared(&format!("{SINGLE}{pods}  ingress: {{service: {service}}}\n"));
+    let service_fields = "{type: LoadBalancer, loadBalancerClass: example.test/one, externalTrafficPolicy: Local, annotations: {example.test/internal: 'true'}}";
+    let cluster =
+        Kube::declared(&format!("{SINGLE}{pods}  ingress: {{service: {service_fields}}}\n"));
     runs_as_the_assigned_user(&cluster);
     let labelled = cluster.kubectl(&["get", "pods", "--selector=tier=secrets", "--output=name"]);
     assert_eq!(labelled.trim(), format!("pod/{}", cluster.server(0)));
@@ -104,6 +105,12 @@ fn a_cluster_runs_as_the_user_that_openshift_assigns_behind_a_load_balancer() {
         "{before:#}"
     );
     assert_eq!(cluster.plan(&["--detailed-exitcode"]).code, Some(0));
+    assert_eq!(before["spec"]["loadBalancerClass"], "example.test/one");
+    let other_class = service_fields.replace("/one", "/other");
+    cluster.declare(&format!("{SINGLE}{pods}  ingress: {{service: {other_class}}}\n"));
+    let refused = cluster.apply(&["--yes"]);
+    let why = "loadBalancerClass from example.test/one to example.test/other";
+    assert!(refused.code == Some(2) && refused.stderr.contains(why), "{refused:#?}");
     cluster.declare(&format!("{SINGLE}{pods}  ingress: {{className: openshift-default}}\n"));
     let _ = cluster.apply(&["--yes"]).done();
     assert!(

@@ -8,7 +8,9 @@ pub mod facts;
 pub mod finding;
 pub mod findings;
 pub mod observe;
+mod read;
 mod rights;
+pub mod service;
 
 use vaultyard_model::Cluster;
 use vaultyard_render::kubernetes::{Names, Object};

@@ -44,6 +44,13 @@ impl Ambiguity {
         let octal = *meaning == OCTAL;
         let right = match wanted {
             Kind::Bool if !octal => (*meaning).to_owned(),
+            Kind::Integer(_) if octal && has_two_values(text) => {
+                format!(
+                    "0o{} for that number, or {} for the decimal one",
+                    &text[1..],
+                    text.trim_start_matches('0')
+                )
+            }
             Kind::Integer(_) if octal => "it without the leading zero".to_owned(),
             Kind::Text(_) => format!("it in quotes: \"{text}\""),
             _ if octal => format!("it without the leading zero, or in quotes: \"{text}\""),
@@ -54,6 +61,11 @@ impl Ambiguity {
 }
 
 const OCTAL: &str = "an octal number";
+
+/// Returns whether the digits are a valid octal number that differs from the decimal one, as in the file mode `0755`.
+fn has_two_values(text: &str) -> bool {
+    text.starts_with('0') && u64::from_str_radix(text, 8).is_ok_and(|value| value > 7)
+}
 
 pub(super) fn ambiguity(node: &Node) -> Option<Ambiguity> {
     let Value::Plain(text) = &node.value else {

@@ -65,13 +65,13 @@ fn mounts(mounts: &[VolumeMount]) -> Result<Vec<ExtraMount>, Misread> {
 }
 
 fn volume(volume: &ExtraVolume) -> Result<cluster::ExtraVolume, Misread> {
-    let source = if let Some(map) = &volume.config_map {
-        VolumeSource::ConfigMap(map.name.value()?)
+    let (source, file_mode) = if let Some(map) = &volume.config_map {
+        (VolumeSource::ConfigMap(map.name.value()?), map.default_mode)
     } else if let Some(secret) = &volume.secret {
-        VolumeSource::Secret(secret.secret_name.value()?)
+        (VolumeSource::Secret(secret.secret_name.value()?), secret.default_mode)
     } else {
         let limit = volume.empty_dir.as_ref().map(|it| optional(&it.size_limit)).transpose()?;
-        VolumeSource::EmptyDirectory(limit.flatten().map(|it| it.0))
+        (VolumeSource::EmptyDirectory(limit.flatten().map(|it| it.0)), None)
     };
-    Ok(cluster::ExtraVolume { name: volume.name.value()?, source })
+    Ok(cluster::ExtraVolume { name: volume.name.value()?, source, file_mode })
 }

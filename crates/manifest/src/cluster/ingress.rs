@@ -41,6 +41,7 @@ pub(crate) fn service(service: &Service) -> Result<cluster::Service, Misread> {
         annotations: service.annotations.clone(),
         is_local_traffic: service.external_traffic_policy == Some(TrafficPolicy::Local),
         node_port: service.node_port,
+        class: service.load_balancer_class.clone(),
         source_ranges: values::<Network>(&service.load_balancer_source_ranges)?,
     })
 }

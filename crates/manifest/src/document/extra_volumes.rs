@@ -56,6 +56,10 @@ pub(crate) struct ConfigMapVolume {
     /// The name of the ConfigMap.
     #[schemars(extend("x-vaultyard-stand-in" = "files"))]
     pub(crate) name: FormattedString<ObjectName>,
+    /// The permissions of the files, such as `0o755` (493) for scripts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 511), extend("x-vaultyard-default" = "0o644"))]
+    pub(crate) default_mode: Option<u16>,
 }
 
 /// A volume with the entries of a Secret.
@@ -65,6 +69,10 @@ pub(crate) struct SecretVolume {
     /// The name of the Secret.
     #[schemars(extend("x-vaultyard-stand-in" = "files"))]
     pub(crate) secret_name: FormattedString<ObjectName>,
+    /// The permissions of the files, such as `0o755` (493) for scripts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 511), extend("x-vaultyard-default" = "0o440"))]
+    pub(crate) default_mode: Option<u16>,
 }
 
 /// An empty directory.

@@ -31,6 +31,11 @@ pub(crate) struct Service {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "Cluster"))]
     pub(crate) external_traffic_policy: Option<TrafficPolicy>,
+    /// The implementation of the load balancer, such as `service.k8s.aws/nlb`. Only for the type `LoadBalancer`, and
+    /// immutable while the Service has that type.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "the default of the Kubernetes cluster"))]
+    pub(crate) load_balancer_class: Option<String>,
     /// The networks that may connect to the load balancer. Only for the type `LoadBalancer`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("uniqueItems" = true, "x-vaultyard-default" = "all networks"))]
@@ -38,7 +43,7 @@ pub(crate) struct Service {
 }
 
 /// CEL rules for the API server; see `rules/ingress.rs`.
-const RULES: [[&str; 2]; 3] = [
+const RULES: [[&str; 2]; 4] = [
     [
         "!has(self.nodePort) || has(self.type) && self.type != 'ClusterIP'",
         "nodePort requires the type NodePort or LoadBalancer",
@@ -46,6 +51,10 @@ const RULES: [[&str; 2]; 3] = [
     [
         "!has(self.externalTrafficPolicy) || has(self.type) && self.type != 'ClusterIP'",
         "externalTrafficPolicy requires the type NodePort or LoadBalancer",
+    ],
+    [
+        "!has(self.loadBalancerClass) || has(self.type) && self.type == 'LoadBalancer'",
+        "loadBalancerClass requires the type LoadBalancer",
     ],
     [
         "!has(self.loadBalancerSourceRanges) || size(self.loadBalancerSourceRanges) == 0 || \

@@ -1,14 +1,11 @@
 //! Validation rules for `spec.ingress`.
 
-use std::net::IpAddr;
-
-use vaultyard_model::DnsName;
 use vaultyard_model::cluster::{FrontTls, ObjectName, RouteKind};
 use vaultyard_model::layout::is_loopback_port;
 
 use super::{Rule, Rules};
 use crate::cluster;
-use crate::document::{Ingress, Service, ServiceType};
+use crate::document::Ingress;
 use crate::finding::Problem;
 use crate::node::{Node, field};
 
@@ -209,43 +206,6 @@ impl Rules<'_, '_> {
             finding.hint = Some("use spec.ingress.className".to_owned());
         }
         self.annotations_at(ANNOTATIONS);
-    }
-
-    fn service(&mut self, service: &Service) {
-        self.annotations_at("spec.ingress.service.annotations");
-        let targets = cluster::service(service).map(|it| it.targets()).unwrap_or_default();
-        let is_name = matches!(&targets[..], [name] if DnsName::new(name).is_ok());
-        if !is_name && !targets.iter().all(|it| it.parse::<IpAddr>().is_ok()) {
-            let hint = "write it as lb.example.com, or as 192.0.2.1,192.0.2.2";
-            self.broken(Rule::InvalidTarget, &["spec.ingress.service.annotations"], hint);
-        }
-        let requirements = [
-            (
-                "nodePort",
-                service.node_port.is_some() && service.kind == ServiceType::ClusterIp,
-                "NodePort or LoadBalancer",
-            ),
-            (
-                "externalTrafficPolicy",
-                service.external_traffic_policy.is_some() && service.kind == ServiceType::ClusterIp,
-                "NodePort or LoadBalancer",
-            ),
-            (
-                "loadBalancerSourceRanges",
-                !service.load_balancer_source_ranges.is_empty()
-                    && service.kind != ServiceType::LoadBalancer,
-                "LoadBalancer",
-            ),
-        ];
-        for (name, _, types) in requirements.into_iter().filter(|(_, is_violated, _)| *is_violated)
-        {
-            let hint = "set spec.ingress.service.type, or remove the field";
-            self.broken(
-                Rule::ServiceType { name, types },
-                &[&format!("spec.ingress.service.{name}")],
-                hint,
-            );
-        }
     }
 
     /// Rejects annotation keys that the API server would refuse.

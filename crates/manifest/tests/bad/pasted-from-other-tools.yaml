@@ -4,7 +4,7 @@ metadata:
   name: vault
 spec:
   servers:
-    extraVolumes: [{type: secret, name: tls}]
+    extraVolumes: [{type: secret, name: tls}, {name: scripts, configMap: {name: scripts, defaultMode: 0755}}]
     extraContainers:
     - {name: agent, image: registry.example.com/agent:1, imagePullPolicy: Always, livenessProbe: {}}
   keys:

@@ -5,8 +5,8 @@ metadata:
 spec:
   servers:
     extraVolumes:
-    - {name: kerberos, configMap: {name: krb5}}
-    - {name: login, secret: {secretName: vault-shipper}}
+    - {name: kerberos, configMap: {name: krb5, defaultMode: 0o755}}
+    - {name: login, secret: {secretName: vault-shipper, defaultMode: 288}}
     - {name: spool, emptyDir: {sizeLimit: 1Gi}}
     extraVolumeMounts:
     - {name: kerberos, mountPath: /etc/krb5.conf, subPath: krb5.conf, readOnly: true}

@@ -80,6 +80,8 @@ pub struct ExtraVolume {
     pub name: ObjectName,
     /// Its content.
     pub source: VolumeSource,
+    /// The permissions of the files of a ConfigMap or Secret; `None` for the default.
+    pub file_mode: Option<u16>,
 }
 
 /// The content of a volume.

@@ -34,6 +34,8 @@ pub struct Service {
     pub source_ranges: Vec<Network>,
     /// The port on every node that leads to the port 443; `None` lets Kubernetes choose.
     pub node_port: Option<u16>,
+    /// The implementation of the load balancer; `None` for the default.
+    pub class: Option<String>,
 }
 
 impl Service {

@@ -20,14 +20,22 @@ pub(super) fn volume_name(name: &ObjectName) -> String {
     format!("extra-{name}")
 }
 
-pub(super) fn volume(ExtraVolume { name, source }: &ExtraVolume) -> Volume {
+pub(super) fn volume(ExtraVolume { name, source, file_mode }: &ExtraVolume) -> Volume {
     let named = Volume { name: volume_name(name), ..Default::default() };
+    let default_mode = file_mode.map(i32::from);
     match source {
         VolumeSource::ConfigMap(map) => {
-            let source = ConfigMapVolumeSource { name: map.to_string(), ..Default::default() };
+            let source =
+                ConfigMapVolumeSource { name: map.to_string(), default_mode, ..Default::default() };
             Volume { config_map: Some(source), ..named }
         }
-        VolumeSource::Secret(secret) => pod::secret(&named.name, secret.to_string()),
+        VolumeSource::Secret(secret) => {
+            let mut volume = pod::secret(&named.name, secret.to_string());
+            if let Some(source) = &mut volume.secret {
+                source.default_mode = default_mode.or(source.default_mode);
+            }
+            volume
+        }
         VolumeSource::EmptyDirectory(limit) => {
             let source =
                 EmptyDirVolumeSource { size_limit: limit.map(bytes), ..Default::default() };

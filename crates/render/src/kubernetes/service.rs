@@ -59,6 +59,7 @@ pub(super) fn proxy(cluster: &Cluster, names: &Names) -> Object {
         spec: Some(ServiceSpec {
             type_: Some(kind.to_owned()),
             external_traffic_policy: declared.is_local_traffic.then(|| "Local".to_owned()),
+            load_balancer_class: declared.class.clone(),
             load_balancer_source_ranges: (!ranges.is_empty()).then_some(ranges),
             selector: Some(selector(names, Component::Proxy)),
             ports: Some(vec![port("api", pod::API, pod::API), https]),

@@ -6,7 +6,7 @@ use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::finding::{Finding, Placement};
-use super::observe::{Look, look, look_at_definition};
+use super::read::{Look, look, look_at_definition};
 
 /// The namespace and name of the ConfigMap that the cluster autoscaler writes, also on GKE and AKS.
 const STATUS: (&str, &str) = ("kube-system", "cluster-autoscaler-status");

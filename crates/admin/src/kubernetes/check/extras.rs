@@ -8,7 +8,7 @@ use vaultyard_runtime::failure::Failure;
 use vaultyard_target_kubernetes::kind::{CONFIG_MAP, SECRET};
 use vaultyard_target_kubernetes::{Api, Reference};
 
-use super::observe::{Look, look};
+use super::read::{Look, look};
 
 /// Returns the objects that the servers' pods would wait for. One that we may not read is assumed to exist.
 pub(super) async fn absent(api: &Api, cluster: &Cluster) -> Result<Vec<Reference>, Failure> {

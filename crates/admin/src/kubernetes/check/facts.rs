@@ -10,6 +10,8 @@ use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::access_review::Act;
 use vaultyard_target_kubernetes::apply::{ApplyError, Owner};
 
+use super::service::ServiceConflict;
+
 /// The annotation that marks the default StorageClass.
 const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
 /// The prefix of Kubernetes' own taints, which reflect transient node conditions.
@@ -35,6 +37,8 @@ pub struct Facts {
     pub key_files: KeyFilesSeen,
     /// The ConfigMaps and Secrets of extra containers and volumes that do not exist.
     pub absent_extras: Vec<Reference>,
+    /// The reasons why the API server would reject the proxies' Service.
+    pub service_conflicts: Vec<ServiceConflict>,
     /// Whether the servers already exist, and so already have nodes and volumes.
     pub servers_exist: bool,
     /// The changes in the document that cannot be applied to the existing cluster.

@@ -9,6 +9,8 @@ use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::access_review::Act;
 use vaultyard_target_kubernetes::apply::ApplyError;
 
+use super::service::ServiceConflict;
+
 /// A problem found by the preflight checks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Finding {
@@ -96,6 +98,10 @@ pub enum Finding {
     },
     /// An extra container or volume needs this object, which does not exist.
     AbsentExtra(Reference),
+    /// The API server would reject the proxies' Service.
+    Service(ServiceConflict),
+    /// The proxies expect the PROXY protocol, which the controller of this Ingress class does not send.
+    NoProxyProtocol(String),
     /// A drain may evict the only server, causing an outage.
     NoBudget,
     /// The client ID of an Azure identity is not a GUID.
@@ -159,6 +165,7 @@ impl Finding {
             Self::AwaitsNodes { .. }
             | Self::NoKeyFiles { .. }
             | Self::AbsentExtra(_)
+            | Self::NoProxyProtocol(_)
             | Self::NoBudget
             | Self::InvalidClientId(_) => false,
             _ => true,
@@ -246,6 +253,12 @@ impl fmt::Display for Finding {
             Self::AbsentExtra(object) => write!(
                 f,
                 "the servers' pods cannot start without {object}; create it, or correct its name in spec.servers"
+            ),
+            Self::Service(conflict) => conflict.fmt(f),
+            Self::NoProxyProtocol(class) => write!(
+                f,
+                "the Ingress class {class} does not send the PROXY protocol, so the proxies close its connections \
+                 from trustedProxies; remove spec.ingress.proxy.proxyProtocol"
             ),
             Self::InvalidClientId(id) => write!(
                 f,

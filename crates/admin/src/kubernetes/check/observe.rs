@@ -12,12 +12,13 @@ use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_target_kubernetes::access_review::Act;
 use vaultyard_target_kubernetes::apply::ApplyError;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
-use vaultyard_target_kubernetes::kind::{Kind, NODE, SECRET, STORAGE_CLASS};
+use vaultyard_target_kubernetes::kind::{NODE, SECRET, STORAGE_CLASS};
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 use super::facts::{self, Class, ExistingObject, Facts, KeyFilesSeen, Node, ObjectOwnership};
+use super::read::{Look, list, look, look_at_definition};
 use super::rights::{self, HandingOn};
-use super::{Wanted, autoscaling, extras};
+use super::{Wanted, autoscaling, extras, service};
 use crate::kubernetes::install;
 
 /// The maximum number of concurrent requests.
@@ -59,6 +60,7 @@ pub async fn facts(api: &Api, plan: &Wanted<'_>) -> Result<Facts, Failure> {
         classes: classes.map(|classes| classes.iter().map(Class::read).collect()),
         key_files,
         absent_extras: extras::absent(api, cluster).await?,
+        service_conflicts: service::conflicts(api, cluster, followed.as_ref()).await?,
         servers_exist,
         unfollowed: unfollowed(api, cluster, followed.as_ref()).await?,
         grown: followed.is_some_and(|followed| change::grown(&followed, cluster)),
@@ -143,44 +145,6 @@ async fn held(api: &Api, installed: &[ExistingObject], plan: &Wanted<'_>) -> Vec
     });
     let all: Vec<_> = stream::iter(each).buffered(AT_ONCE).collect().await;
     all.into_iter().flatten().collect()
-}
-
-/// The result of reading an object.
-pub(super) enum Look<T = Value> {
-    At(Option<T>),
-    NoSuchKind,
-    Hidden,
-}
-
-impl<T> Look<T> {
-    pub(super) fn from_response(response: Result<Option<T>, ApiError>) -> Result<Self, Failure> {
-        match response {
-            Ok(found) => Ok(Self::At(found)),
-            Err(ApiError { reason: Reason::NoNamespace { .. }, .. }) => Ok(Self::At(None)),
-            Err(ApiError { reason: Reason::UnknownKind { .. }, .. }) => Ok(Self::NoSuchKind),
-            Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(Self::Hidden),
-            Err(error) => Err(failed(error)),
-        }
-    }
-}
-
-pub(super) async fn look_at_definition(api: &Api, name: &str) -> Result<Look, Failure> {
-    let definition =
-        Reference::find("apiextensions.k8s.io/v1", "CustomResourceDefinition", None, name);
-    look(api, &definition.map_err(failed)?).await
-}
-
-pub(super) async fn look(api: &Api, object: &Reference) -> Result<Look, Failure> {
-    Look::from_response(api.get(object).await)
-}
-
-/// Lists all objects of a kind. Returns `None` without permission.
-async fn list(api: &Api, kind: Kind) -> Result<Option<Vec<Value>>, Failure> {
-    match api.list(kind, None, &[]).await {
-        Ok(all) => Ok(Some(all)),
-        Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => Ok(None),
-        Err(error) => Err(failed(error)),
-    }
 }
 
 /// Returns the permissions that `up` needs and lacks. Skips the individual checks for a user who may do everything.
