@@ -7,6 +7,7 @@ pub mod check;
 pub mod connect;
 mod copy;
 mod destroy;
+mod empty_fields;
 pub(crate) mod environment;
 mod exact_spec;
 pub mod exec;

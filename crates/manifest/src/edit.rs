@@ -123,6 +123,14 @@ fn edit(root: &Node, version: &Version) -> Option<Edit> {
     if let Some(written) = root.at_path(&format!("{SERVERS}.version")) {
         return Some(Edit::Instead(written.at, version.to_string()));
     }
+    // Kubernetes stores no spec for a document that has only defaults.
+    let is_null = |spec: &&Node| matches!(&spec.value, Value::Plain(text) if text == "null");
+    if let Some(spec) = root.at_path("spec").filter(is_null) {
+        return Some(Edit::Instead(
+            spec.at,
+            format!(r#"{{"servers": {{"version": "{version}"}}}}"#),
+        ));
+    }
     let first = |path: &str| match &root.at_path(path)?.value {
         Value::Map(entries) => Some(entries.first()?.at),
         _ => None,
@@ -201,6 +209,14 @@ mod tests {
         let version = Version::new("2.7.1").unwrap();
         let text = with_version("f", &format!("{HEAD}{spec}"), &version, Target::Local)?;
         Ok(text.strip_prefix(HEAD).unwrap().to_owned())
+    }
+
+    #[test]
+    fn a_null_spec_is_replaced() {
+        assert_eq!(
+            edited("spec: null\n").unwrap(),
+            "spec: {\"servers\": {\"version\": \"2.7.1\"}}\n"
+        );
     }
 
     #[test]

@@ -18,7 +18,7 @@ use vaultyard_target_kubernetes::kind::NAMESPACE;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 use crate::Takeover;
-use crate::kubernetes::{exact_spec, prerequisites, recreate};
+use crate::kubernetes::{empty_fields, exact_spec, prerequisites, recreate};
 
 /// How long the API server may take to establish a new CRD.
 const DEFINITION_LASTS: Duration = Duration::from_secs(30);
@@ -32,7 +32,8 @@ struct NotServed(Reference);
 /// Returns the objects to install, in the order in which they are applied.
 pub fn objects(document: &Document, release: &Release) -> Result<Vec<Object>, Failure> {
     let definition: Value = serde_saphyr::from_str(&vaultyard_manifest::crd()).map_err(failed)?;
-    let declared: Value = serde_saphyr::from_str(&document.text).map_err(bad_input)?;
+    let mut declared: Value = serde_saphyr::from_str(&document.text).map_err(bad_input)?;
+    empty_fields::omit(&mut declared, &document.cluster);
     Ok(installation(&document.cluster, release, &definition, &declared))
 }
 
