@@ -218,12 +218,15 @@ pub fn last_end(pod: &Value, container: &str) -> Option<LastEnd> {
 }
 
 /// Returns why one of the pod's containers has failed or cannot start. One that is still being created has not failed.
-pub fn failure(pod: &Value, container: &str) -> Option<Waits> {
+pub fn failure(pod: &Value, container: &str, now: Timestamp) -> Option<Waits> {
     let status = containers(pod).find(|it| it["name"] == container)?;
-    // A crashing container alternates between this state and `CrashLoopBackOff`.
-    let has_exited =
-        status["state"]["terminated"].is_object() && pod["metadata"]["deletionTimestamp"].is_null();
-    if has_exited { Some(crashes(status)) } else { container_waits(status) }
+    if pod["metadata"]["deletionTimestamp"].is_string() {
+        return None;
+    }
+    // A crash loop passes through the states `running` and `terminated` as well as `CrashLoopBackOff`.
+    let is_crashing =
+        status["state"]["terminated"].is_object() || container::has_just_restarted(status, now);
+    if is_crashing { Some(crashes(status)) } else { container_waits(status) }
 }
 
 fn crashes(status: &Value) -> Waits {

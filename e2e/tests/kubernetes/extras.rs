@@ -156,3 +156,22 @@ fn is_kept_from_the_keys(cluster: &Kube) {
         is_refused(cluster, &controller, ["StatefulSet", name, what], &pod, refusal);
     }
 }
+
+pub(crate) fn a_crashing_sidecar_stops_the_rollout_and_is_rolled_back() {
+    let _machines = Machines::shared();
+    let cluster = Kube::new();
+    let uids =
+        || [0, 1, 2].map(|it| cluster.pod(&cluster.server(it)).unwrap()["metadata"]["uid"].clone());
+    let before = uids();
+    // It runs long enough for its pod to become ready at times, so the PodDisruptionBudget alone would not suffice.
+    let sidecar = json!({"name": "sidecar", "image": image("git"), "command": ["sh", "-c", "sleep 2; exit 3"]});
+    cluster.declare(&format!("  servers: {}\n", json!({"extraContainers": [sidecar]})));
+    let stopped = cluster.apply_within("60s", &["--yes"]);
+    let why = "its container sidecar exited with code 3";
+    assert!(stopped.code != Some(0) && stopped.stderr.contains(why), "{stopped:#?}");
+    let explained = cluster.vaultyard(&["why"]);
+    assert!(explained.stdout.contains(why), "{explained:#?}");
+    assert_eq!(before.iter().zip(uids()).filter(|(before, now)| *before != now).count(), 1);
+    let _ = cluster.vaultyard(&["rollback", "--yes"]).done();
+    assert_eq!(cluster.wait_until_ready().holds("ExtraContainersHealthy"), None);
+}

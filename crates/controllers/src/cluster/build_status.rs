@@ -12,7 +12,6 @@ use vaultyard_plan::history::History;
 use vaultyard_plan::reconcilers::{self, ALL, ReportScope as Who, Reports, Row};
 use vaultyard_plan::status;
 
-use super::extra_containers;
 use super::observe::Scene;
 use super::reports::ServerReports;
 use super::status::Beside;
@@ -101,9 +100,7 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
         status.conditions.push(Condition { kind, holds: true, reason, message: what });
     }
     status.conditions.extend(beside.optional.borrow().as_deref().map(optional_objects));
-    status
-        .conditions
-        .extend(extra_containers::condition(&cluster.kubernetes.extras.containers, &scene.pods));
+    status.conditions.extend(scene.extra_containers(seen).condition());
     // A pod without an address has no running container.
     let addresses = scene.addresses();
     beside.holds.show(&mut status, seen.at, |server| {

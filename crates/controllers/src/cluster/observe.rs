@@ -25,6 +25,7 @@ use vaultyard_target_kubernetes::kind::{Kind, LEASE, POD, STATEFUL_SET};
 use vaultyard_target_kubernetes::pods::{self, Waits};
 use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 
+use super::extra_containers::ExtraContainers;
 use super::nodes::Nodes;
 use super::other_controller::OtherController;
 use super::reports::ServerReports;
@@ -85,8 +86,7 @@ pub(super) struct Scene<'a> {
     /// The state of the other controllers.
     pub(super) certificates: OtherController,
     pub(super) image_watch: OtherController,
-    /// The pod of each server.
-    pub(super) pods: BTreeMap<ServerName, Value>,
+    pods: BTreeMap<ServerName, Value>,
     /// The nodes whose zones have yet to be read, by server.
     unlocated: BTreeMap<ServerName, String>,
     /// The servers' StatefulSet.
@@ -208,6 +208,11 @@ impl<'a> Scene<'a> {
     /// that is unknown. `declared` is the StatefulSet generation that matches the document.
     pub(super) fn live_pods(&self, declared: Option<i64>) -> Option<BTreeMap<ServerName, Pod>> {
         revisions::pods(self.servers.as_ref()?, declared?, &self.pods)
+    }
+
+    /// Returns the state of the extra containers at the time of this observation.
+    pub(super) fn extra_containers(&self, seen: &Observed) -> ExtraContainers {
+        ExtraContainers::new(self.cluster, &self.pods, seen.at)
     }
 
     /// Returns the generation of the StatefulSet.

@@ -145,7 +145,10 @@ async fn look(
         let template = if beside.paused { scene.generation() } else { *beside.servers.borrow() };
         // A stopped cluster is not rolled out.
         let pods = (!beside.stopped).then(|| scene.live_pods(template)).flatten();
-        rolling.look(&reported, &seen, pods, keys);
+        // An extra container must not prevent a replacement that restores service.
+        let extras = pods.as_ref().filter(|_| seen.serves());
+        let extras = extras.and_then(|pods| scene.extra_containers(&seen).rollout_hold(pods));
+        rolling.look(&reported, &seen, pods, keys.or(extras));
         let rollout = rolling.report();
         let frozen = rollout.as_ref().filter(|report| report.begun).map(|report| {
             let stuck = report.waiting.as_ref().filter(|waiting| waiting.stuck);

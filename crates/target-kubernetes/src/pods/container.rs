@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 use vaultyard_model::observed::{Exit, LastEnd, ProcessSeen};
 use vaultyard_render::server_log::{LastWords, exit_reason};
 
 /// The offset that shells and container runtimes add to the number of a fatal signal.
 const BY_SIGNAL: i32 = 128;
+/// How long a restarted container must run to count as recovered.
+const RECOVERY: SignedDuration = SignedDuration::from_secs(30);
 
 pub(super) fn process(status: Option<&Value>, deleted: bool) -> ProcessSeen {
     let Some(status) = status else { return ProcessSeen::NotStarted };
@@ -36,6 +38,12 @@ fn ended(status: &Value) -> Option<LastEnd> {
 
 pub(super) fn last_end(status: &Value) -> Option<LastEnd> {
     end(&status["state"]["terminated"]).or_else(|| end(&status["lastState"]["terminated"]))
+}
+
+/// Returns whether the container has exited before, and has not been running for long.
+pub(super) fn has_just_restarted(status: &Value, now: Timestamp) -> bool {
+    let started = status["state"]["running"]["startedAt"].as_str().and_then(|at| at.parse().ok());
+    last_end(status).is_some() && started.is_some_and(|at| now.duration_since(at) < RECOVERY)
 }
 
 fn end(terminated: &Value) -> Option<LastEnd> {

@@ -34,6 +34,11 @@ fn plugins_need_their_registry_once() {
 }
 
 #[test]
+fn a_crashing_sidecar_stops_the_rollout_and_is_rolled_back() {
+    crate::extras::a_crashing_sidecar_stops_the_rollout_and_is_rolled_back();
+}
+
+#[test]
 fn an_exhausted_quota() {
     crate::bad_input::an_exhausted_quota();
 }
