@@ -200,11 +200,18 @@ fn for_daemon_error(error: &DaemonError) -> Option<String> {
             "set it to a free port at an address of this machine (`ip address` lists them); a NAT address belongs in \
              advertiseAddress, and ports below 1024 need CAP_NET_BIND_SERVICE"
         }
+        E::WrongBinary(_) => {
+            "set spec.servers.binary to a binary of the version in spec.servers.version; to upgrade, change both and \
+             run `vaultyard apply -f FILE`"
+        }
         E::NotFetched { .. } => "run `vaultyard binaries fetch` to download it",
         E::NoProgram { software, fetched, .. } => {
             let fetched = match fetched.as_slice() {
                 // HashiCorp's licence forbids distributing Vault with a competing product.
-                [] => format!("put {} of that version on the PATH", software.program()),
+                [] => format!(
+                    "put {} of that version on the PATH that `vaultyard up` was started with",
+                    software.program()
+                ),
                 versions => format!(
                     "set spec.servers.version to one that can be fetched ({})",
                     versions.join(", ")

@@ -10,6 +10,7 @@ use vaultyard_keys::stored::LoadError;
 use vaultyard_model::port::server::CallError;
 use vaultyard_model::{ServerName, Software, Version};
 use vaultyard_plan::versions::{Lost, Refused};
+use vaultyard_target_local::binaries::find::Unfit;
 use vaultyard_target_local::state::StateError;
 
 /// An error in preparing or running a local cluster.
@@ -49,6 +50,9 @@ pub enum DaemonError {
         /// The required version.
         version: Version,
     },
+    /// `spec.servers.binary` is not the declared software and version.
+    #[error(transparent)]
+    WrongBinary(Unfit),
     /// The server binary is neither installed nor fetchable.
     #[error("{software} {version} is not installed and cannot be fetched{passed_over}")]
     NoProgram {

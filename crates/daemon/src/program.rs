@@ -31,7 +31,7 @@ pub async fn look(cluster: &Cluster, binaries: &Path) -> Result<Program, Failure
         binaries,
         search_path: Some(&path),
     };
-    match find(&wanted).await.map_err(bad_input)? {
+    match find(&wanted).await.map_err(|unfit| bad_input(DaemonError::WrongBinary(unfit)))? {
         SearchResult::Program { path, .. } => Ok(Program::Here(path)),
         SearchResult::Nothing { .. } if is_known(servers.software, &servers.version) => {
             Ok(Program::Fetch)

@@ -9,7 +9,7 @@ use serde_json::{Map, Number, Value as Json};
 
 use self::plain::{ambiguity, quotes_hint};
 use crate::Target;
-use crate::document::extras::unsupported;
+use crate::document::{extras, service};
 use crate::finding::{Problem, shortened};
 use crate::format::Format;
 use crate::kind::DocumentKind;
@@ -167,8 +167,10 @@ impl Check<'_, '_> {
             paths.first().map(|path| format!("{:?} belongs at {path}", entry.key))
         };
         let hint = meant.map(|meant| format!("did you mean {meant:?}?"));
-        let hint =
-            hint.or_else(|| unsupported(path, &entry.key).map(str::to_owned)).or_else(elsewhere);
+        let hint = service::unsupported(path, &entry.key).map(str::to_owned).or(hint);
+        let hint = hint
+            .or_else(|| extras::unsupported(path, &entry.key).map(str::to_owned))
+            .or_else(elsewhere);
         let finding = self.report.add(entry.at, &field(path, &entry.key), Problem::UnknownField);
         finding.found = Some(shortened(&entry.key));
         finding.allowed = Some(match object.names() {

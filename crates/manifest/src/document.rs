@@ -29,7 +29,7 @@ mod pipeline;
 pub(crate) mod plugins;
 pub(crate) mod seal;
 mod servers;
-mod service;
+pub(crate) mod service;
 mod settings;
 mod snapshots;
 pub(crate) mod verification;

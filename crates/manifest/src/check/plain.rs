@@ -46,7 +46,7 @@ impl Ambiguity {
             Kind::Bool if !octal => (*meaning).to_owned(),
             Kind::Integer(_) if octal && has_two_values(text) => {
                 format!(
-                    "0o{} for that number, or {} for the decimal one",
+                    "0o{} if you mean that, as for a file mode, and otherwise {}",
                     &text[1..],
                     text.trim_start_matches('0')
                 )

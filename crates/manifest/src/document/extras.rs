@@ -168,7 +168,6 @@ pub(crate) fn unsupported(path: &str, field: &str) -> Option<&'static str> {
         "envFrom" | "configMapKeyRef" => {
             "list each variable in env, with a value or a secretKeyRef"
         }
-        "defaultMode" => "remove it; to run a script, name its interpreter in command",
         "type" => "declare the source as Kubernetes does, such as secret: {secretName: NAME}",
         _ => "remove it: extra containers and volumes have only some of the fields of Kubernetes",
     })

@@ -84,3 +84,9 @@ pub(crate) enum TrafficPolicy {
     /// Only to its own proxies. The client's address is preserved.
     Local,
 }
+
+/// Returns the remedy for a field that Kubernetes has deprecated.
+pub(crate) fn unsupported(path: &str, field: &str) -> Option<&'static str> {
+    (path == "spec.ingress.service" && field == "loadBalancerIP")
+        .then_some("set the address in annotations, with the key that your load balancer documents")
+}

@@ -16,4 +16,5 @@ spec:
   ingress:
     service:
       type: LoadBalancer
+      loadBalancerIP: 192.0.2.1
       annotations: {service.beta.kubernetes.io/aws-load-balancer-proxy-protocol: "*"}

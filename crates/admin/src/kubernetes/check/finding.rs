@@ -100,6 +100,8 @@ pub enum Finding {
     AbsentExtra(Reference),
     /// The API server would reject the proxies' Service.
     Service(ServiceConflict),
+    /// The node port is outside the default range. No API reports the actual range.
+    UnusualNodePort(u16),
     /// The proxies expect the PROXY protocol, which the controller of this Ingress class does not send.
     NoProxyProtocol(String),
     /// A drain may evict the only server, causing an outage.
@@ -165,6 +167,7 @@ impl Finding {
             Self::AwaitsNodes { .. }
             | Self::NoKeyFiles { .. }
             | Self::AbsentExtra(_)
+            | Self::UnusualNodePort(_)
             | Self::NoProxyProtocol(_)
             | Self::NoBudget
             | Self::InvalidClientId(_) => false,
@@ -255,6 +258,11 @@ impl fmt::Display for Finding {
                 "the servers' pods cannot start without {object}; create it, or correct its name in spec.servers"
             ),
             Self::Service(conflict) => conflict.fmt(f),
+            Self::UnusualNodePort(port) => write!(
+                f,
+                "the node port {port} is outside the default range of 30000 to 32767, so the API server rejects the \
+                 Service unless it has another range; change spec.ingress.service.nodePort"
+            ),
             Self::NoProxyProtocol(class) => write!(
                 f,
                 "the Ingress class {class} does not send the PROXY protocol, so the proxies close its connections \

@@ -37,6 +37,7 @@ pub fn evaluate(plan: &Wanted<'_>, facts: &Facts) -> Vec<Finding> {
     all.extend(key_files(plan, facts));
     all.extend(facts.absent_extras.iter().cloned().map(Finding::AbsentExtra));
     all.extend(facts.service_conflicts.iter().cloned().map(Finding::Service));
+    all.extend(node_port(plan));
     all.extend(proxy_protocol(plan));
     all.extend(budget(plan));
     all.extend(client_id(plan));
@@ -63,6 +64,12 @@ pub fn class<'a>(wanted: Option<&ObjectName>, classes: &'a [Class]) -> Option<&'
         Some(name) => class.name == name.as_str(),
         None => class.is_default,
     })
+}
+
+/// Warns about a port outside the default of the API server's `--service-node-port-range`, which a dry run accepts.
+fn node_port(plan: &Wanted<'_>) -> Option<Finding> {
+    let port = plan.cluster.ingress.service.node_port;
+    port.filter(|port| !(30_000..=32_767).contains(port)).map(Finding::UnusualNodePort)
 }
 
 /// Warns about the PROXY protocol behind an Ingress that sends `X-Forwarded-For` instead. It is not an error, because

@@ -73,12 +73,13 @@ async fn one(
     let ApplyError::Api(ApiError { reason, .. }) = &error else { return Err(failed(error)) };
     // Our admission policy allows only the current state until the policy is updated too. Also, a user who may grant
     // the controller its permissions need not have them.
+    let is_our_policy =
+        matches!(reason, Reason::Invalid { .. }) && reason.to_string().contains(OUR_POLICY);
     let is_premature = match reason {
         Reason::Forbidden { refused, .. } => {
             matches!(refused, Refused::Admission | Refused::Rights)
         }
-        Reason::Invalid { .. } => reason.to_string().contains(OUR_POLICY),
-        _ => false,
+        _ => is_our_policy,
     };
     match reason {
         Reason::NoNamespace { .. } => Ok(Some(change(Action::Create))),
@@ -87,6 +88,7 @@ async fn one(
             let compared = api.compare(&reference, body).await.map_err(failed)?;
             Ok(match compared {
                 Some(none) if none.is_empty() => None,
+                Some(fields) if is_our_policy => Some(update(&reference, fields)),
                 Some(fields) => Some(update(&reference, fields).because(reason)),
                 None => Some(change(Action::Unknown).because(reason)),
             })

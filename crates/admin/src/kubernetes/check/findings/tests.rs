@@ -127,6 +127,15 @@ fn the_proxy_protocol_is_reported_behind_an_ingress_that_does_not_send_it() {
     assert_eq!(with("haproxy", true), []);
 }
 
+#[test]
+fn a_node_port_outside_the_default_range_is_reported() {
+    let with = |port: u16| {
+        found_in(&format!("ingress: {{service: {{type: NodePort, nodePort: {port}}}}}"), &facts())
+    };
+    assert!(matches!(&with(8200)[..], [it @ Finding::UnusualNodePort(8200)] if !it.bars()));
+    assert_eq!(with(32_767), []);
+}
+
 fn autoscaled(zones: &[&str]) -> Facts {
     let node = |zone: &&str| Node { name: (*zone).to_owned(), zone: Some((*zone).to_owned()) };
     Facts { nodes: Some(zones.iter().map(node).collect()), autoscales: true, ..facts() }
