@@ -1,11 +1,12 @@
 # The first commands on a fresh clone. The work itself is done by cargo and by `cargo xtask`.
 
 .DEFAULT_GOAL := help
-.PHONY: help up test test-local test-kubernetes test-quick soak bench screenshots build release image cluster-up cluster-down cluster-shell fmt need-cargo need-cc need-pip
+.PHONY: help up test test-all test-local test-kubernetes test-quick soak bench screenshots build release image cluster-up cluster-down cluster-shell fmt cached-dependencies need-cargo need-cc need-pip
 
 KILLS ?= 50
 SEED ?=
 TARGET := $(or $(CARGO_TARGET_DIR),target)
+CACHE := $(or $(VAULTYARD_CACHE),$(XDG_CACHE_HOME),$(HOME)/.cache)/vaultyard-test-parts
 # The tests run servers that Debian installs here, and only root has these directories on the PATH by default.
 export PATH := $(PATH):/usr/sbin:/sbin
 
@@ -13,19 +14,21 @@ help: ## list these commands
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | while IFS="$$(printf '\t')" read -r name what; do \
 		printf '  make %-15s %s\n' "$$name" "$$what"; done
 
-# The wrapper and the tokio feature match the test build (xtask/src/builds.rs), so that `make test` reuses every crate
-# below those with fault injection.
+# The wrapper and the feature match the test build (xtask/src/builds.rs), so that `make test` reuses every crate.
 up: need-cargo need-cc need-pip ## build without optimisation and run the built-in cluster in the foreground (ARGS="..." is passed on)
-	@RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo build --package vaultyard-cli --features tokio/test-util
+	@RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo build --package vaultyard-cli --features fault-injection
 	@exec $(TARGET)/debug/vaultyard up $(ARGS)
 
-test: need-cargo need-cc ## run every test that this machine can run, and list the others (as root on Debian or Ubuntu: all)
+test: need-cargo need-cc ## lints, unit tests, quick contract tests, and the core end-to-end tests
 	@cargo xtask test
 
-test-local: need-cargo need-cc ## the same without Kubernetes
+test-all: need-cargo need-cc ## every test, or those whose names contain ONLY=name; resumes an unfinished run
+	@cargo xtask test --all $(ONLY)
+
+test-local: need-cargo need-cc ## all tests on one machine, except soak tests
 	@cargo xtask test --local
 
-test-kubernetes: need-cargo need-cc ## only the Kubernetes tests: three nodes on this machine (needs root)
+test-kubernetes: need-cargo need-cc ## all Kubernetes tests, except soak tests: three nodes on this machine (needs root)
 	@cargo xtask test --kubernetes
 
 test-quick: need-cargo need-cc ## formatting, lints, layering and unit tests: no server is started
@@ -68,6 +71,13 @@ cluster-shell: build need-pip ## a shell where the test cluster is reached, with
 
 fmt: need-cargo ## format the sources
 	@cargo fmt --all
+
+# A new checkout starts with the dependencies that the last one compiled (xtask/src/cache.rs). Cargo rebuilds any that differ.
+up test test-all test-local test-kubernetes test-quick soak: cached-dependencies
+cached-dependencies:
+	@archive=$$(ls -t "$(CACHE)"/dependencies-*.tar 2>/dev/null | head -n 1); debug="$(TARGET)/debug"; \
+	[ -e "$$debug" ] || [ -z "$$archive" ] || { \
+		mkdir -p "$$debug.new" && tar -xf "$$archive" -C "$$debug.new" && mv "$$debug.new" "$$debug" || rm -rf "$$debug.new" "$$archive"; }
 
 need-cargo:
 	@command -v cargo >/dev/null || { \

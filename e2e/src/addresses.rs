@@ -1,28 +1,24 @@
 //! Free blocks of loopback addresses.
 
 use std::net::{Ipv4Addr, TcpListener};
-use std::sync::atomic::{AtomicU16, Ordering};
+
+use vaultyard_emulators::port::claim;
 
 /// The most addresses that a cluster needs: one for the proxy and nine for servers.
 const BLOCK: u8 = 10;
 /// The ports that Vaultyard listens on: API, cluster, metrics and DNS.
 const PORTS: [u16; 4] = [8200, 8201, 8202, 8053];
 
-/// Returns the first address of an unused block. Blocks are derived from the process ID and a counter, and those in use
-/// are skipped.
+/// Returns the first address of an unused block, and reserves it until this process exits. A stopped cluster does not
+/// listen, so being free is not enough.
 pub(crate) fn free_block() -> Ipv4Addr {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let process = u16::try_from(std::process::id() % 50_000).unwrap_or_default();
-    loop {
-        let count = NEXT.fetch_add(1, Ordering::Relaxed);
-        assert!(count < 5_000, "no free block of loopback addresses was found");
-        let [high, low] = process.wrapping_add(count.wrapping_mul(251)).to_be_bytes();
-        // 127.0/16 and 127.1/16 are left to users and the system.
-        let first = Ipv4Addr::new(127, high.max(2), low, 10);
-        if is_free(first) {
-            return first;
-        }
-    }
+    // 127.0/16 and 127.1/16 are left to users and the system, and Vaultyard chooses its own blocks from 127.32/16 on.
+    let blocks =
+        (2..32).flat_map(|high| (0..=255).map(move |low| Ipv4Addr::new(127, high, low, 10)));
+    let mut blocks = blocks.skip(std::process::id() as usize % 5_000);
+    blocks
+        .find(|first| claim(&first.to_string()) && is_free(*first))
+        .expect("a free block of loopback addresses")
 }
 
 fn is_free(first: Ipv4Addr) -> bool {

@@ -9,6 +9,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::{Processes, plain, wait};
 
@@ -46,6 +47,7 @@ impl Browser {
     pub fn start() -> Self {
         let (address, profile) =
             (vaultyard_emulators::port::reserve(Ipv4Addr::LOCALHOST), TempDir::new().unwrap());
+        parts::require("chromium");
         let mut driver = Command::new("chromedriver");
         driver
             .arg(format!("--port={}", address.port()))

@@ -8,6 +8,7 @@ use std::process::Command;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
+use vaultyard_testkit::parts;
 
 use crate::{Said, contents};
 
@@ -107,6 +108,7 @@ pub fn exported_share(vaultyard: impl Fn(&[&str]) -> Said) -> String {
     let run = |program: &str, words: &[&str]| {
         Said::from_command(Command::new(program).args(words).current_dir(&folder)).done()
     };
+    parts::require("age");
     let _ = run("age-keygen", &["-o", "identity"]);
     let recipient = run("age-keygen", &["-y", "identity"]);
     let exported =

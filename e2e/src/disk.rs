@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use vaultyard_testkit::parts;
+
 /// A tmpfs mounted for one test. Its home unmounts it.
 #[derive(Debug, Clone)]
 pub struct Disk {
@@ -16,6 +18,7 @@ impl Disk {
     /// Mounts a tmpfs over a directory, preserving its contents.
     #[track_caller]
     pub(crate) fn mount_over(folder: &Path, mebibytes: u32) -> Self {
+        parts::require("mount");
         assert!(
             rustix::process::geteuid().is_root(),
             "this test fills a file system of its own, and only root can mount one: run the \

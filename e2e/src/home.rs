@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::disk::Disk;
 use crate::{Processes, addresses};
@@ -141,8 +142,8 @@ impl Home {
     /// If it is missing from the test parts.
     #[track_caller]
     pub fn has_vault(&self, version: &str) {
-        let program = target().join(format!("test-parts/vault-{version}/vault"));
-        assert!(program.is_file(), "Vault {version} is missing: run `cargo xtask parts`");
+        let part = format!("vault-{version}");
+        let program = parts::path(&part, &format!("{part}/vault"));
         self.has_binary(version, &program);
     }
 
@@ -178,6 +179,7 @@ impl Home {
 
     /// Runs a shell line as a user would in another terminal, with `vaultyard` on the `PATH`.
     pub fn shell(&self, line: &str) -> Said {
+        parts::require_utilities(line);
         let mut shell = Command::new("sh");
         self.settle(&mut shell);
         Said::from_command(shell.args(["-e", "-c", line]))
@@ -185,6 +187,7 @@ impl Home {
 
     /// Like [`Self::shell`], without `VAULTYARD_STATE`.
     pub fn new_terminal(&self, line: &str) -> Said {
+        parts::require_utilities(line);
         let mut shell = Command::new("sh");
         self.settle(&mut shell);
         Said::from_command(shell.env_remove("VAULTYARD_STATE").args(["-e", "-c", line]))
@@ -374,7 +377,8 @@ pub fn openbao() -> PathBuf {
 #[must_use]
 #[track_caller]
 pub fn package(ending: &str) -> PathBuf {
-    let folder = std::env::var_os("VAULTYARD_PACKAGES").expect("`cargo xtask test` makes them");
+    let folder = std::env::var_os("VAULTYARD_PACKAGES").map(PathBuf::from);
+    let folder = folder.unwrap_or_else(|| parts::built("packages", "test-packages"));
     let all = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let mut all = all.filter(|path| path.to_string_lossy().ends_with(ending));
     all.next().unwrap_or_else(|| panic!("there is no package {ending}"))
@@ -385,14 +389,12 @@ pub fn package(ending: &str) -> PathBuf {
 /// # Panics
 /// If Vault is missing from the test parts.
 pub fn vault_version() -> String {
-    let noted = fs::read_to_string(target().join("test-parts/vault-version"));
-    noted.expect("Vault is missing: run `cargo xtask parts`")
+    parts::path("vault", "vault-version").read_link().unwrap().display().to_string()
 }
 
 fn openbao_of(version: &str) -> PathBuf {
-    let folder = target().join(format!("test-parts/openbao-{version}"));
-    assert!(folder.join("bao").is_file(), "OpenBao {version} is missing: run `cargo xtask parts`");
-    folder
+    let part = format!("openbao-{version}");
+    parts::path(&part, &part)
 }
 
 pub(crate) fn target() -> PathBuf {

@@ -29,6 +29,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::home::{Said, binary, openbao};
 use crate::journal::{self, Journal, Pace, Writing};
@@ -238,6 +239,7 @@ impl Kube {
 
     /// Runs a shell line in its own session, like a user's terminal for this cluster.
     pub fn shell(&self, line: &str) -> Said {
+        parts::require_utilities(line);
         let program_folder = binary().parent().map(Path::to_path_buf);
         let machine = std::env::var_os("PATH").unwrap_or_default();
         let folders = program_folder.into_iter().chain([openbao()]);
@@ -279,6 +281,7 @@ impl Kube {
     /// If they are missing or rejected.
     #[track_caller]
     pub fn define_all_kinds(&self) {
+        parts::require("definitions");
         let checkout = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
         for place in ["target/test-parts/definitions", "crates/render/schemas"] {
             let place = format!("{checkout}/{place}");

@@ -11,8 +11,8 @@ use http::Method;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use vaultyard_emulators::registry::{PASSWORD, Registry, USER};
+use vaultyard_testkit::parts;
 
-use crate::home::target;
 use crate::{Access, Client, Said, wait};
 
 /// The mount path of the auth method, outside the root namespace.
@@ -45,7 +45,7 @@ while True:
 /// Returns the path of the plugin binary `backend` or `seal`.
 #[must_use]
 pub fn program(name: &str) -> PathBuf {
-    target().join("test-parts/plugins").join(name)
+    parts::path("plugins", "plugins").join(name)
 }
 
 /// Returns the checksum of a plugin binary.

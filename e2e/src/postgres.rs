@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, geteuid, kill_process};
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::{Said, wait};
 
@@ -24,6 +25,7 @@ pub struct Postgres {
 }
 
 fn command(program: &str) -> Command {
+    parts::require("postgresql");
     let versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let directory: Option<PathBuf> = versions.map(|it| it.path().join("bin")).max();
     let mut command =

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::{parts, shell};
+use crate::shell;
 
 /// Test targets that `cargo test` runs only by name, because they need an environment to be set up first.
 const BY_NAME: [&str; 3] = ["local", "kubernetes", "real_cluster"];
@@ -27,14 +27,13 @@ pub(crate) fn tests(words: &[&str]) -> Command {
     test
 }
 
-/// Builds all binaries and tests, and fails on any compiler or clippy warning.
-pub(crate) fn lints() -> Result<(), String> {
-    build(&["--lib", "--bins", "--examples", "--tests"])?;
-    // Cargo ignores target names when all tests are requested.
-    build(&BY_NAME.map(|test| ["--test", test]).concat())
+/// Builds all binaries and tests, and returns cargo's messages. Fails on any compiler or clippy warning.
+pub(crate) fn lints() -> Result<Vec<u8>, String> {
+    let default = build(&[])?;
+    Ok([default, build(&BY_NAME.map(|test| ["--test", test]).concat())?].concat())
 }
 
-fn build(what: &[&str]) -> Result<(), String> {
+fn build(what: &[&str]) -> Result<Vec<u8>, String> {
     let mut build = tests(&["--no-run", "--quiet", "--message-format", "json"]);
     build.args(what);
     // Cargo's own messages go to the terminal, including errors that prevent the build.
@@ -43,7 +42,7 @@ fn build(what: &[&str]) -> Result<(), String> {
     let complaints = complaints(&done.stdout);
     complaints.iter().for_each(|complaint| eprintln!("{complaint}"));
     match complaints.len() {
-        0 if done.status.success() => Ok(()),
+        0 if done.status.success() => Ok(done.stdout),
         0 => Err(format!("cargo cannot build the tests ({})", done.status)),
         count => Err(format!("{count} warnings and errors, printed above")),
     }
@@ -65,6 +64,11 @@ fn complaints(messages: &[u8]) -> Vec<String> {
     complaints
 }
 
+/// Returns the path of the binary that tests run. It is a copy, which other builds leave alone.
+pub(crate) fn test_binary() -> PathBuf {
+    shell::root().join("target/test-binary/vaultyard")
+}
+
 /// Builds the binary with fault injection, separate from the release binary. End-to-end and soak tests use it.
 pub(crate) fn binary_with_faults() -> Result<PathBuf, String> {
     let mut build = cargo();
@@ -72,11 +76,14 @@ pub(crate) fn binary_with_faults() -> Result<PathBuf, String> {
     build.args(["--message-format", "json-render-diagnostics"]);
     let said = shell::output(&mut build)?;
     let built = executable(&said).ok_or("cargo reported no executable for vaultyard")?;
-    let folder = parts::folder().join("vaultyard-with-faults");
-    let kept = folder.join("vaultyard");
-    let copied = std::fs::create_dir_all(&folder).and_then(|()| {
+    let kept = test_binary();
+    // Running tests start their own executable again, so it is replaced only if it differs.
+    if std::fs::read(&kept).is_ok_and(|old| std::fs::read(&built).is_ok_and(|new| new == old)) {
+        return Ok(kept);
+    }
+    let copied = std::fs::create_dir_all(kept.with_file_name("")).and_then(|()| {
         // A running executable cannot be overwritten, but its path can be replaced.
-        let fresh = folder.join("vaultyard.new");
+        let fresh = kept.with_extension("new");
         std::fs::copy(&built, &fresh)?;
         std::fs::rename(&fresh, &kept)
     });

@@ -98,12 +98,6 @@ pub(crate) fn require() -> Result<(), String> {
     machine::require(&Layout::for_this_checkout())
 }
 
-/// Installs and builds the cluster's components. This takes minutes without a cache.
-pub(crate) fn build() -> Result<(), String> {
-    machine::check(&Layout::for_this_checkout())?;
-    programs::ready(Origin::Prebuilt).map(drop)
-}
-
 /// Returns whether the cluster is up.
 pub(crate) fn is_up() -> bool {
     lifecycle::programs_of_running(&Layout::for_this_checkout()).is_ok()

@@ -47,12 +47,8 @@ impl Build {
         let go = parts::go(&self.sources())?;
         let checksum = self.checksum(&go)?;
         let name = format!("{}-{}", self.name, &checksum[..16]);
-        let places = [cache()?, Some(parts::folder())].into_iter().flatten();
-        let places: Vec<_> = places.map(|place| place.join(&name)).collect();
-        let folder = match places.iter().find(|folder| is_whole(folder)) {
-            Some(folder) => folder.clone(),
-            None => self.build(&go, &places[0])?,
-        };
+        let folder = parts::folder().join(name);
+        let folder = if is_whole(&folder) { folder } else { self.build(&go, &folder)? };
         Ok(Built { folder, checksum })
     }
 
@@ -114,19 +110,6 @@ impl Build {
 pub(crate) fn read(file: &str) -> Result<String, String> {
     let path = shell::root().join("xtask").join(file);
     std::fs::read_to_string(&path).map_err(|error| fault(&path, &error))
-}
-
-/// Returns the cache that all checkouts share: `VAULTYARD_CACHE`, or else a directory in the user's cache directory,
-/// if it can be created.
-fn cache() -> Result<Option<PathBuf>, String> {
-    let variable = |name| std::env::var_os(name).filter(|it| !it.is_empty()).map(PathBuf::from);
-    if let Some(named) = variable("VAULTYARD_CACHE") {
-        let absolute = std::path::absolute(named).map(Some);
-        return absolute.map_err(|error| format!("VAULTYARD_CACHE: {error}"));
-    }
-    let base = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
-    let cache = base.map(|base| base.join("vaultyard-test-parts"));
-    Ok(cache.filter(|cache| cache.is_absolute() && std::fs::create_dir_all(cache).is_ok()))
 }
 
 /// The file that is written last, with the name and length of each program.

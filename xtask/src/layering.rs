@@ -116,7 +116,7 @@ const LAYERS: &[Layer] = &[
     Layer { package: "vaultyard-admin", ours: &["vaultyard-*"], never: INTERACTIVE },
     Layer { package: "vaultyard-cli", ours: &["vaultyard-*"], never: &[] },
     Layer { package: TESTKIT, ours: &[MODEL], never: &["hyper", "rustls", "kube*"] },
-    Layer { package: EMULATORS, ours: &[], never: &["rustls", "kube*"] },
+    Layer { package: EMULATORS, ours: &[TESTKIT], never: &["rustls", "kube*"] },
     Layer { package: E2E, ours: &[EMULATORS, TESTKIT, MODEL, "vaultyard-access", "vaultyard-manifest",
         "vaultyard-plan", "vaultyard-render"], never: &[] },
     Layer { package: XTASK, ours: &[], never: &["tokio"] },
@@ -129,12 +129,6 @@ pub(crate) fn check() -> Result<(), String> {
         .map_err(|error| format!("cannot parse cargo metadata: {error}"))?;
     let faults = faults(&metadata)?;
     if faults.is_empty() { Ok(()) } else { Err(faults.join("\n")) }
-}
-
-/// Returns the directories below `crates` of packages that must not use an async runtime.
-pub(crate) fn pure_crates() -> impl Iterator<Item = &'static str> {
-    let pure = LAYERS.iter().filter(|layer| layer.never.contains(&"tokio"));
-    pure.filter_map(|layer| layer.package.strip_prefix("vaultyard-"))
 }
 
 /// Returns the violations of the table in `metadata`.
@@ -208,7 +202,7 @@ impl<'a> Graph<'a> {
             let allowed = layer.ours.iter().any(|pattern| matches(pattern, name));
             let is_for_tests = FOR_TESTS.contains(&name);
             let for_tests = is_for_tests && edge.tests_only;
-            let in_tests = edge.tests_only || layer.package == E2E;
+            let in_tests = edge.tests_only || [E2E, EMULATORS].contains(&layer.package);
             let never = name == E2E || name == XTASK || (is_for_tests && !in_tests);
             if never || !(allowed || for_tests) {
                 faults.push(format!("{} must not use {name}", layer.package));

@@ -3,11 +3,13 @@
 mod architecture;
 mod bench;
 mod builds;
+mod cache;
 mod cluster;
 mod go_build;
 mod image;
 mod layering;
 mod parts;
+mod provision;
 mod release;
 mod released;
 mod shell;
@@ -20,16 +22,19 @@ use std::process::ExitCode;
 const HELP: &str = "\
 cargo xtask COMMAND
 
-  test                     run all checks that this machine can run, and list the others
-  test --local             run the checks that need no Kubernetes
-  test --kubernetes        run the Kubernetes tests on the test cluster
+  test                     run the lints, unit tests, quick contract tests and core end-to-end tests
+  test --all [NAME...]     run every test, or those whose names contain a NAME; resumes an unfinished run
+  test --rotate SECONDS    run as many of the other tests as fit, in an order derived from the commit
+  test --local             run all checks that need no Kubernetes, except soak tests
+  test --kubernetes        run all Kubernetes tests, except soak tests
+  test --doc               run the examples in doc comments
   test --quick             run the checks that start no server
   test --packages [DIR]    test release packages (default: test builds) on a clean Debian; needs root
   screenshots              save the pages of the web console in target/screenshots, and update docs/images
   layering                 check the dependencies between crates
   tidy                     check sizes, links, comments and forbidden words
   deny                     check the licences, sources and bans of dependencies
-  parts                    install test dependencies into target/test-parts
+  parts NAME...            install test dependencies, such as openbao-2.7.2 or pebble
   image [--fault-injection | module | openbao | nginx | git | pause]
                            build an OCI archive of Vaultyard, or of a test image, in target/images
   release [--fault-injection]
@@ -49,8 +54,15 @@ cargo xtask COMMAND
 fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    if let Err(reason) = cache::attach() {
+        eprintln!("{reason}");
+        return ExitCode::FAILURE;
+    }
     let outcome = match words.as_slice() {
-        ["test"] => test::everything(),
+        ["test"] => test::core(),
+        ["test", "--all", names @ ..] => test::all(names),
+        ["test", "--rotate", seconds] => test::rotate(seconds),
+        ["test", "--doc"] => shell::run(&mut builds::tests(&["--quiet", "--doc"])),
         ["test", "--local"] => test::local(),
         ["test", "--kubernetes"] => test::on_kubernetes(),
         ["test", "--quick"] => test::quick(),
@@ -60,7 +72,9 @@ fn main() -> ExitCode {
         ["layering"] => layering::check(),
         ["tidy"] => tidy::check(),
         ["deny"] => test::deny(),
-        ["parts"] => parts::for_tests().and_then(|()| parts::vault::for_tests()),
+        ["parts", names @ ..] if !names.is_empty() => {
+            names.iter().try_for_each(|it| provision::install(it))
+        }
         ["image", words @ ..] => image::run(words),
         ["release"] => release::run(),
         ["release", "--fault-injection"] => {

@@ -1,13 +1,13 @@
-//! Installs test dependencies and check tools into `target/test-parts`. Downloads are pinned by checksum and cached.
+//! Installs test dependencies and check tools into the cache. Downloads are pinned by checksum.
 
 pub(crate) mod acme;
-mod cert_manager;
-mod clouds;
+pub(crate) mod cert_manager;
+pub(crate) mod clouds;
 pub(crate) mod compilers;
 pub(crate) mod conda;
-mod debian;
+pub(crate) mod debian;
 pub(crate) mod debian_root;
-mod definitions;
+pub(crate) mod definitions;
 pub(crate) mod external_dns;
 pub(crate) mod external_secrets;
 pub(crate) mod helm;
@@ -16,7 +16,6 @@ pub(crate) mod opentofu;
 pub(crate) mod plugins;
 pub(crate) mod prometheus;
 pub(crate) mod scanners;
-pub(crate) mod tools;
 pub(crate) mod traefik;
 pub(crate) mod vault;
 mod wheel;
@@ -99,17 +98,17 @@ const GO: Wheel = Wheel {
     ],
 };
 
-const PIP: Debian = Debian {
+pub(crate) const PIP: Debian = Debian {
     probe: &["python3", "-m", "pip", "--version"],
     package: "python3-pip",
     purpose: "pip, to fetch programs from PyPI",
 };
-const NPM: Debian = Debian {
+pub(crate) const NPM: Debian = Debian {
     probe: &["npm", "--version"],
     package: "npm",
     purpose: "npm and Node.js, to fetch and run Azurite",
 };
-const DIG: Debian = Debian {
+pub(crate) const DIG: Debian = Debian {
     probe: &["dig", "-v"],
     package: "bind9-dnsutils",
     purpose: "dig, to query the embedded DNS server",
@@ -136,84 +135,84 @@ const FOR_BENCHMARKS: [Debian; 4] = [
     },
 ];
 
-const AGE: Debian = Debian {
+pub(crate) const AGE: Debian = Debian {
     probe: &["age", "--version"],
     package: "age",
     purpose: "age, to decrypt exported key shares",
 };
 
-const SOFTHSM: Debian = Debian {
+pub(crate) const SOFTHSM: Debian = Debian {
     probe: &["softhsm2-util", "--version"],
     package: "softhsm2",
     purpose: "SoftHSM, a hardware security module without hardware",
 };
 
-const BIND: Debian = Debian {
+pub(crate) const BIND: Debian = Debian {
     probe: &["named", "-v"],
     package: "bind9",
     purpose: "BIND, a DNS server with dynamic updates",
 };
 
-const POWERDNS: Debian = Debian {
+pub(crate) const POWERDNS: Debian = Debian {
     probe: &["sh", "-c", "command -v pdns_server"],
     package: "pdns-server",
     purpose: "PowerDNS, a DNS server with an API",
 };
-const POWERDNS_ZONES: Debian = Debian {
+pub(crate) const POWERDNS_ZONES: Debian = Debian {
     probe: &["sh", "-c", "ls /usr/lib/*/pdns/liblmdbbackend.so"],
     package: "pdns-backend-lmdb",
     purpose: "the storage backend for PowerDNS",
 };
 
-const POSTGRESQL: Debian = Debian {
+pub(crate) const POSTGRESQL: Debian = Debian {
     probe: &["sh", "-c", "ls /usr/lib/postgresql/*/bin/initdb"],
     package: "postgresql",
     purpose: "PostgreSQL, for the database secrets engine",
 };
 
-const PROMETHEUS: Debian = Debian {
+pub(crate) const PROMETHEUS: Debian = Debian {
     probe: &["sh", "-c", "command -v prometheus && command -v promtool"],
     package: "prometheus",
     purpose: "Prometheus and promtool, to evaluate the alerts and the dashboard",
 };
 
-const CURL: Debian = Debian {
+pub(crate) const CURL: Debian = Debian {
     probe: &["curl", "--version"],
     package: "curl",
     purpose: "curl, a client of the proxy",
 };
-const OPENSSL: Debian = Debian {
+pub(crate) const OPENSSL: Debian = Debian {
     probe: &["openssl", "version"],
     package: "openssl",
     purpose: "openssl, to verify certificates and signatures",
 };
-const OPENSSH: Debian = Debian {
+pub(crate) const OPENSSH: Debian = Debian {
     probe: &["sh", "-c", "command -v ssh-agent"],
     package: "openssh-client",
     purpose: "ssh-keygen and ssh-agent, to sign approvals",
 };
-const CHROMIUM: Debian = Debian {
+pub(crate) const CHROMIUM: Debian = Debian {
     probe: &["chromedriver", "--version"],
     package: "chromium-driver",
     purpose: "Chromium and ChromeDriver, to test the web console",
 };
-const VENV: Debian = Debian {
+pub(crate) const VENV: Debian = Debian {
     probe: &["python3", "-c", "import ensurepip"],
     package: "python3-venv",
     purpose: "virtual environments, to install the wheel in",
 };
-const DPKG: Debian = Debian {
+pub(crate) const DPKG: Debian = Debian {
     probe: &["dpkg", "--version"],
     package: "dpkg",
     purpose: "dpkg, to install the Debian package",
 };
 
-const REGISTRY: Debian = Debian {
+pub(crate) const REGISTRY: Debian = Debian {
     probe: &["docker-registry", "--version"],
     package: "docker-registry",
     purpose: "a registry for the images of tests",
 };
-const SKOPEO: Debian = Debian {
+pub(crate) const SKOPEO: Debian = Debian {
     probe: &["skopeo", "--version"],
     package: "skopeo",
     purpose: "skopeo, to copy and inspect images",
@@ -266,33 +265,14 @@ const FOR_CLUSTER: [Debian; 11] = [
     DIG,
 ];
 
-/// Installs the test cluster's packages and the CRDs that tests apply. Does not build Kubernetes.
+/// Installs the test cluster's Debian packages.
 pub(crate) fn for_cluster() -> Result<(), String> {
-    FOR_CLUSTER.iter().try_for_each(Debian::install)?;
-    definitions::fetch()
-}
-
-/// Installs everything that the tests start.
-pub(crate) fn for_tests() -> Result<(), String> {
-    tools::install()?;
-    programs_for_tests()
-}
-
-/// Builds or downloads the programs that local tests start, except Vault. Does not need root.
-pub(crate) fn programs_for_tests() -> Result<(), String> {
-    acme::fetch()?;
-    cert_manager::fetch()?;
-    external_dns::fetch()?;
-    clouds::fetch()?;
-    opentofu::for_tests()?;
-    plugins::fetch()?;
-    EARLIER.iter().try_for_each(|earlier| earlier.fetch().map(drop))?;
-    openbao().map(drop)
+    debian::install(&FOR_CLUSTER)
 }
 
 /// Installs everything that the benchmarks start.
 pub(crate) fn for_benchmarks() -> Result<(), String> {
-    FOR_BENCHMARKS.iter().try_for_each(Debian::install)?;
+    debian::install(&FOR_BENCHMARKS)?;
     EARLIER.iter().try_for_each(|earlier| earlier.fetch().map(drop))?;
     openbao().map(drop)
 }
@@ -328,7 +308,7 @@ pub(crate) fn cargo_deny() -> Result<PathBuf, String> {
 
 /// Returns syft for the benchmarks, and installs the registry and skopeo that they need.
 pub(crate) fn syft() -> Result<PathBuf, String> {
-    [REGISTRY, SKOPEO].iter().try_for_each(Debian::install)?;
+    debian::install(&[REGISTRY, SKOPEO])?;
     SYFT.fetch()
 }
 
@@ -352,16 +332,12 @@ pub(crate) fn path_with_go() -> Result<OsString, String> {
 
 /// Returns the directory of test dependencies.
 pub(crate) fn folder() -> PathBuf {
-    shell::root().join("target/test-parts")
+    crate::cache::directory()
 }
 
 /// Links a directory of programs to where tests look for it.
 pub(crate) fn link(programs: &Path, name: &str) -> Result<(), String> {
-    let link = folder().join(name);
-    shell::remove(&link)?;
-    std::fs::create_dir_all(folder())
-        .and_then(|()| std::os::unix::fs::symlink(programs, &link))
-        .map_err(|error| shell::fault(&link, &error))
+    shell::link(programs, &folder().join(name))
 }
 
 /// Whether we may install packages and make namespaces.

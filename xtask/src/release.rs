@@ -22,7 +22,6 @@ use self::program::Program;
 use crate::architecture::Architecture;
 use crate::image::layer::{self, Packing};
 use crate::image::{self, Kind, programs};
-use crate::parts;
 use crate::shell::{self, fault};
 
 /// The version of all crates.
@@ -70,7 +69,7 @@ pub(crate) fn for_tests() -> Result<PathBuf, String> {
     let image = image::make(Kind::VaultyardWithFaults)?;
     let contents = Contents::for_binary(&own, Packing::Stored)?;
     let programs = listed(vec![program], &own, &image.path)?;
-    let folder = parts::folder().join("packages");
+    let folder = shell::root().join("target/test-packages");
     let mut packages = packages(&contents, &programs, &image.manifest)?;
     packages.push(provenance::for_packages(&packages)?);
     write(&packages, &folder)?;

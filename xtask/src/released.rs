@@ -1,7 +1,6 @@
 //! Builds the first release, whose clusters every later release must be able to take over.
 
-use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use crate::{builds, shell};
@@ -9,11 +8,11 @@ use crate::{builds, shell};
 const COMMIT: &str = "6dde5c0";
 
 /// Builds its binary from git history.
-pub(crate) fn binary() -> Result<PathBuf, String> {
+pub(crate) fn binary() -> Result<(), String> {
     let folder = shell::root().join("target/released");
     let (source, built) = (folder.join("source"), folder.join("build/debug/vaultyard"));
     if built.is_file() {
-        return Ok(built);
+        return Ok(());
     }
     std::fs::create_dir_all(&source).map_err(|error| shell::fault(&source, &error))?;
     let archive = folder.join("source.tar");
@@ -22,27 +21,26 @@ pub(crate) fn binary() -> Result<PathBuf, String> {
     shell::run(&mut git)?;
     shell::run(Command::new("tar").arg("-xf").arg(&archive).arg("-C").arg(&source))?;
     let words = ["build", "--package", "vaultyard-cli", "--features", "fault-injection"];
-    shell::run(cargo(&folder).args(words))?;
-    Ok(built)
+    shell::run(cargo(&folder).args(words))
 }
 
-/// Builds and pushes its image with its own xtask, and returns the reference in the test cluster's registry.
-pub(crate) fn image() -> Result<String, String> {
+/// Builds and pushes its image with its own xtask, and records the reference in the test cluster's registry.
+pub(crate) fn image() -> Result<(), String> {
     binary()?;
     let target = shell::root().join("target");
     let folder = target.join("released");
     let own = folder.join("source/target");
-    std::fs::create_dir_all(&own).map_err(|error| shell::fault(&own, &error))?;
     for shared in ["test-cluster", "test-parts"] {
-        let link = own.join(shared);
-        shell::remove(&link)?;
-        symlink(target.join(shared), &link).map_err(|error| shell::fault(&link, &error))?;
+        shell::link(&target.join(shared), &own.join(shared))?;
     }
     let mut make = cargo(&folder);
     make.args(["xtask", "cluster", "images", "--fault-injection"]);
     let said = String::from_utf8_lossy(&shell::output(&mut make)?).into_owned();
     let reference = said.lines().find_map(|line| line.strip_prefix("vaultyard "));
-    reference.map(str::to_owned).ok_or_else(|| format!("no image was built: {said}"))
+    shell::write(
+        &folder.join("image"),
+        reference.ok_or_else(|| format!("no image was built: {said}"))?,
+    )
 }
 
 /// Returns a cargo command for its sources. Its xtask inherits the variables, so the image reuses the binary's crates.

@@ -2,6 +2,10 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
+
+use signal_hook::consts::{SIGINT, SIGTERM};
 
 /// The root of the checkout.
 pub(crate) fn root() -> PathBuf {
@@ -12,9 +16,27 @@ pub(crate) fn root() -> PathBuf {
 /// The cargo that runs this program.
 pub(crate) fn cargo() -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    // Test binaries get this variable, and some of them run builds: see `test/slowest.rs`.
-    command.current_dir(root()).env_remove("RUSTC_BOOTSTRAP");
+    command.current_dir(root());
     command
+}
+
+/// Returns the path of this program.
+pub(crate) fn xtask() -> Result<PathBuf, String> {
+    // The kernel's link to the executable breaks if cargo replaces the file during a run.
+    let path = std::env::args_os().next().and_then(|it| std::path::absolute(it).ok());
+    path.ok_or_else(|| "cannot find the path of xtask".to_owned())
+}
+
+/// Returns whether SIGINT or SIGTERM has arrived. After the first call, they no longer terminate the process.
+pub(crate) fn is_interrupted() -> bool {
+    static FLAG: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| {
+        let flag = Arc::default();
+        for signal in [SIGINT, SIGTERM] {
+            let _ = signal_hook::flag::register(signal, Arc::clone(&flag));
+        }
+        flag
+    });
+    FLAG.load(Ordering::Relaxed)
 }
 
 /// Runs it with its output on the terminal.
@@ -60,6 +82,17 @@ pub(crate) fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), String
     std::fs::create_dir_all(folder)
         .and_then(|()| std::fs::write(path, content))
         .map_err(|error| fault(path, &error))
+}
+
+/// Replaces `link` with a symbolic link to `target`, unless it is one.
+pub(crate) fn link(target: &Path, link: &Path) -> Result<(), String> {
+    if link.read_link().is_ok_and(|it| it == target) {
+        return Ok(());
+    }
+    remove(link)?;
+    std::fs::create_dir_all(link.parent().unwrap_or(link))
+        .and_then(|()| std::os::unix::fs::symlink(target, link))
+        .map_err(|error| fault(link, &error))
 }
 
 /// Removes a file or a directory tree. Succeeds if it does not exist.

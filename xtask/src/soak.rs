@@ -1,6 +1,8 @@
 //! Prepares the binary and test dependencies, then runs the soak tests.
 
-use crate::{builds, parts, shell, test};
+use std::process::Command;
+
+use crate::{builds, provision, shell, test};
 
 /// How many times each property of the planner is tried.
 const HISTORIES: &str = "100000";
@@ -16,18 +18,20 @@ pub(crate) fn run(options: &[&str]) -> Result<(), String> {
         return shell::run(tests.env("PROPTEST_CASES", HISTORIES));
     }
     if options == ["--images"] {
-        parts::scanners::for_comparison()?;
+        provision::install("scanners")?;
         return start("yardsticks", &[]);
     }
-    parts::for_tests()?;
     if options == ["--faults"] {
         return test::soak();
     }
+    provision::install("openbao-2.7.2")?;
     start("soak", options)
 }
 
 fn start(program: &str, options: &[&str]) -> Result<(), String> {
-    let mut soak = shell::cargo();
-    soak.args(["run", "--quiet", "--package", "vaultyard-e2e", "--bin", program, "--"]);
+    // `cargo run` would compile the dependencies again, with other features.
+    builds::lints()?;
+    let mut soak = Command::new(shell::xtask()?.with_file_name(program));
+    soak.env_remove("VAULTYARD_TEST_PARTS");
     shell::run(soak.args(options).env("VAULTYARD_BIN", builds::binary_with_faults()?))
 }

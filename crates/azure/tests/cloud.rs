@@ -8,6 +8,8 @@ mod azurite;
 mod blob_responses;
 #[path = "cloud/credentials.rs"]
 mod credentials;
+#[path = "cloud/dns.rs"]
+mod dns;
 #[path = "cloud/key_vault.rs"]
 mod key_vault;
 

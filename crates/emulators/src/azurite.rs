@@ -8,9 +8,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
+use vaultyard_testkit::parts;
 
 use crate::port::reserve;
-use crate::process::{self, Process};
+use crate::process::Process;
 
 /// The name of the storage account.
 pub const ACCOUNT: &str = "example";
@@ -33,7 +34,7 @@ impl Azurite {
     /// # Panics
     /// When it cannot be started.
     pub async fn start() -> Self {
-        let packages = process::part("VAULTYARD_TEST_AZURITE", "azurite-3.35.0");
+        let packages = parts::path("azurite", "azurite-3.35.0");
         let address = reserve(Ipv4Addr::LOCALHOST);
         let mut command = Command::new("node");
         command.arg(packages.join("node_modules/azurite/dist/src/blob/main.js"));

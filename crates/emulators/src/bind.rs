@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::port::reserve;
 use crate::process::Process;
@@ -46,10 +47,11 @@ impl Bind {
         zones: &[(&str, &str)],
         configuration: &str,
     ) -> Self {
+        parts::require("bind");
         let ip = address.ip();
         let folder = tempfile::Builder::new().prefix("vaultyard-bind-").tempdir().unwrap();
         let key = Command::new("tsig-keygen").args(["-a", algorithm, "vaultyard"]).output();
-        let key = key.expect("bind9 is missing: run `cargo xtask parts`").stdout;
+        let key = key.expect("bind9 is missing: run `cargo xtask parts bind`").stdout;
         let write =
             |name: &str, text: &[u8]| std::fs::write(folder.path().join(name), text).unwrap();
         write("update.key", &key);
@@ -107,7 +109,7 @@ impl Bind {
         let lines = format!("server {ip} {port}\n{commands}send\n");
         std::fs::write(&update, lines).unwrap();
         let said = Command::new("nsupdate").arg("-k").arg(self.key_file()).arg(update).output();
-        let said = said.expect("bind9-dnsutils is missing: run `cargo xtask parts`");
+        let said = said.expect("bind9-dnsutils is missing: run `cargo xtask parts bind`");
         assert!(said.status.success(), "{}", String::from_utf8_lossy(&said.stderr));
     }
 

@@ -3,15 +3,14 @@
 use std::process::Command;
 
 use serde_json::Value;
-
-use crate::process::part;
+use vaultyard_testkit::parts;
 
 /// Returns why cert-manager would reissue the certificate in this Secret, or `None` if it would adopt it.
 ///
 /// # Panics
 /// If cert-manager cannot read the objects.
 pub fn would_issue_again(certificate: &Value, secret: &Value) -> Option<String> {
-    let program = part("VAULTYARD_CERT_MANAGER", "cert-manager-1.21.3/vaultyard-test");
+    let program = parts::path("cert-manager", "cert-manager-1.21.3/vaultyard-test");
     let file = tempfile::NamedTempFile::new().unwrap();
     let both = serde_json::json!({"certificate": certificate, "secret": secret});
     std::fs::write(file.path(), both.to_string()).unwrap();

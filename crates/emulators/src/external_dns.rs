@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::process::Command;
 
 use serde_json::Value;
+use vaultyard_testkit::parts;
 
 use crate::bind::Bind;
-use crate::process::part;
 
 /// Reconciles these records (JSON, as for `vaultyard dns plan`) into a server's zone, with extra external-dns flags.
 /// Returns the changes.
@@ -19,7 +19,7 @@ pub fn round(
     desired: &Value,
     flags: &[&str],
 ) -> BTreeMap<String, Vec<String>> {
-    let program = part("VAULTYARD_EXTERNAL_DNS", "external-dns-0.21.0/test-external-dns");
+    let program = parts::path("external-dns", "external-dns-0.21.0/test-external-dns");
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), desired.to_string()).unwrap();
     let key = std::fs::read_to_string(bind.key_file()).unwrap();

@@ -6,9 +6,10 @@ use bytes::Bytes;
 use http::Response;
 use http_body_util::Full;
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::port::reserve;
-use crate::process::{self, Process};
+use crate::process::Process;
 use crate::service::json;
 
 /// The bucket for Vaultyard's stored objects.
@@ -40,7 +41,7 @@ impl Storage {
     /// When it cannot be started.
     pub async fn start_at(address: SocketAddr, names: &[&str]) -> Self {
         let name = "fake-gcs-server-1.56.1/fake-gcs-server";
-        let program = process::part("VAULTYARD_TEST_FAKE_GCS", name);
+        let program = parts::path("fake-gcs-server", name);
         let buckets = tempfile::tempdir().unwrap();
         for bucket in names {
             std::fs::create_dir(buckets.path().join(bucket)).unwrap();

@@ -8,9 +8,10 @@ use http::Request;
 use http_body_util::{BodyExt, Full};
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
+use vaultyard_testkit::parts;
 
 use crate::port::reserve;
-use crate::process::{self, Process};
+use crate::process::Process;
 
 /// The name of the bucket, which each test creates.
 pub const BUCKET: &str = "vault-keys";
@@ -43,7 +44,7 @@ impl Moto {
     /// # Panics
     /// When it cannot be started.
     pub async fn start(ip: IpAddr) -> Self {
-        let packages = process::part("VAULTYARD_TEST_MOTO", "moto-5.2.5");
+        let packages = parts::path("moto", "moto-5.2.5");
         let address = reserve(ip);
         let mut command = Command::new("python3");
         command.args(["-m", "moto.server", "-H", &ip.to_string()]);

@@ -6,9 +6,10 @@ use std::process::Command;
 
 use serde_json::json;
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::port::reserve;
-use crate::process::{Process, part};
+use crate::process::Process;
 
 /// An ACME server. It stops when dropped.
 #[derive(Debug)]
@@ -54,7 +55,7 @@ impl Pebble {
             "tlsPort": 5001,
         }});
         std::fs::write(path("pebble.json"), configuration.to_string()).unwrap();
-        let mut command = Command::new(part("VAULTYARD_PEBBLE", "pebble-2.10.3/pebble"));
+        let mut command = Command::new(parts::path("pebble", "pebble-2.10.3/pebble"));
         command.arg("-config").arg(path("pebble.json"));
         match dns {
             Some(dns) => command.args(["-dnsserver", &dns.to_string()]),

@@ -21,16 +21,10 @@ const PORTS: Range<u16> = 20_000..30_000;
 #[track_caller]
 pub fn reserve(ip: impl Into<IpAddr>) -> SocketAddr {
     let ip = ip.into();
-    for port in PORTS.step_by(2) {
-        // An abstract socket name is visible to the whole network namespace, and is released when its process exits.
-        let name = Name::from_abstract_name(format!("vaultyard-test-port-{port}")).unwrap();
-        let Ok(reservation) = UnixDatagram::bind_addr(&name) else { continue };
+    for port in PORTS.step_by(2).filter(|port| claim(&format!("port-{port}"))) {
         let address = SocketAddr::new(ip, port);
         match TcpListener::bind(address).and_then(|_| UdpSocket::bind(address)) {
-            Ok(_) => {
-                std::mem::forget(reservation);
-                return address;
-            }
+            Ok(_) => return address,
             Err(error) => assert!(
                 error.kind() == ErrorKind::AddrInUse,
                 "{address}: {error}; tests on Kubernetes run in `cargo xtask cluster exec`"
@@ -38,6 +32,14 @@ pub fn reserve(ip: impl Into<IpAddr>) -> SocketAddr {
         }
     }
     panic!("no port of {PORTS:?} is free at {ip}");
+}
+
+/// Claims a name among all tests until this process exits. Returns `false` if it is taken.
+#[must_use]
+pub fn claim(name: &str) -> bool {
+    // An abstract socket name is visible to the whole network namespace, and is released when its process exits.
+    let name = Name::from_abstract_name(format!("vaultyard-test-{name}"));
+    name.and_then(|it| UnixDatagram::bind_addr(&it)).map(std::mem::forget).is_ok()
 }
 
 #[cfg(test)]

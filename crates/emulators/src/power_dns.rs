@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::port::reserve;
 use crate::process::Process;
@@ -46,6 +47,7 @@ impl PowerDns {
         let key = folder.path().join("api.key");
         std::fs::write(&key, KEY).unwrap();
         std::fs::set_permissions(&key, Permissions::from_mode(0o600)).unwrap();
+        parts::require("powerdns");
         let settings = format!("--config-dir={place}");
         pdnsutil(&folder, &["create-zone", zone, &format!("ns.{zone}")]);
         pdnsutil(&folder, &["set-meta", zone, "SOA-EDIT-API", "DEFAULT"]);
@@ -82,6 +84,6 @@ impl PowerDns {
 fn pdnsutil(folder: &TempDir, words: &[&str]) {
     let settings = format!("--config-dir={}", folder.path().display());
     let done = Command::new("pdnsutil").arg(settings).args(words).output();
-    let done = done.expect("pdns-server is missing: run `cargo xtask parts`");
+    let done = done.expect("pdns-server is missing: run `cargo xtask parts powerdns`");
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
 }

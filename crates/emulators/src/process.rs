@@ -1,7 +1,6 @@
 //! An emulator as a child process.
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -33,12 +32,4 @@ impl Drop for Process {
         drop(self.0.kill());
         drop(self.0.wait());
     }
-}
-
-/// Returns the path set in `variable`, or else the dependency installed by `cargo xtask parts`.
-pub(crate) fn part(variable: &str, name: &str) -> PathBuf {
-    let parts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/test-parts");
-    let part = std::env::var_os(variable).map_or_else(|| parts.join(name), PathBuf::from);
-    assert!(part.exists(), "{} is missing: run `cargo xtask parts`", part.display());
-    part
 }

@@ -6,6 +6,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use vaultyard_testkit::parts;
 
 use crate::port::reserve;
 use crate::process::Process;
@@ -62,8 +63,9 @@ impl Registry {
     }
 
     async fn with(ip: IpAddr, more: impl FnOnce(&TempDir) -> Value) -> Self {
+        parts::require("registry");
         let there = Command::new("docker-registry").arg("--version").output();
-        there.expect("docker-registry is missing: run `cargo xtask parts`");
+        there.expect("docker-registry is missing: run `cargo xtask parts registry`");
         let folder = tempfile::Builder::new().prefix("vaultyard-registry-").tempdir().unwrap();
         let address = reserve(ip);
         let mut configuration = json!({

@@ -19,6 +19,7 @@ use vaultyard_model::cluster::Label;
 use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorageError};
 use vaultyard_testkit::contract;
 use vaultyard_testkit::fixed::SeededRandom;
+use vaultyard_testkit::parts;
 
 const MODULE: &str = "/usr/lib/softhsm/libsofthsm2.so";
 const CONFIGURATION: &str = "SOFTHSM2_CONF";
@@ -29,7 +30,8 @@ fn with_token(test: &str, body: impl FnOnce(&Path)) {
     if let Some(configuration) = std::env::var_os(CONFIGURATION) {
         return body(Path::new(&configuration).parent().unwrap());
     }
-    assert!(Path::new(MODULE).exists(), "{MODULE} is missing: run `cargo xtask parts`");
+    parts::require("softhsm");
+    assert!(Path::new(MODULE).exists(), "{MODULE} is missing: run `cargo xtask parts softhsm`");
     let folder = tempfile::tempdir().unwrap();
     let (configuration, tokens) =
         (folder.path().join("softhsm2.conf"), folder.path().join("tokens"));

@@ -17,4 +17,5 @@ pub mod generated;
 mod lock;
 pub mod matrix;
 pub mod openbao;
+pub mod parts;
 pub mod sample;

@@ -1,6 +1,6 @@
 //! Locates the OpenBao binary for tests that run a real server.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// Returns the binary set in `VAULTYARD_TEST_BAO`, or else the one installed by `cargo xtask parts`.
 ///
@@ -9,9 +9,5 @@ use std::path::{Path, PathBuf};
 #[must_use]
 pub fn program() -> PathBuf {
     let given = std::env::var_os("VAULTYARD_TEST_BAO").map(PathBuf::from);
-    let built =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/test-parts/openbao-2.7.2/bao");
-    let program = given.unwrap_or(built);
-    assert!(program.exists(), "{} is missing: run `cargo xtask parts`", program.display());
-    program
+    given.unwrap_or_else(|| crate::parts::path("openbao-2.7.2", "openbao-2.7.2/bao"))
 }

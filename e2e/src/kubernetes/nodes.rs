@@ -1,37 +1,27 @@
 //! Disruptions of the nodes. All test clusters share them, so a test that disrupts them needs exclusive use.
 
+use std::fs::File;
 use std::process::Command;
-use std::sync::{Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::Duration;
 
 use serde_json::Value;
+use vaultyard_testkit::parts;
 
 use super::registry::own_image;
 use super::undo::Undo;
-use crate::home::Said;
+use crate::home::{Said, target};
 use crate::wait;
 
 /// Timeout for Kubernetes to resume reconciling.
 const AT_WORK: Duration = Duration::from_secs(120);
 
-static MACHINES: RwLock<()> = RwLock::new(());
-/// The number of tests that share the nodes.
-static SHARED_BY: Mutex<usize> = Mutex::new(0);
-static LOOKING: Mutex<()> = Mutex::new(());
-/// This many tests always run concurrently, and more only while the CPUs are idle for `REST` of the time. On an
-/// overloaded machine probes fail, and the restarts add more load.
-const BESIDE: usize = 2;
-const REST: f64 = 0.25;
-/// How long CPU usage is sampled. A shorter pause may only be pods that wait for each other.
-const POLL_INTERVAL: Duration = Duration::from_secs(5);
-
 /// Shared or exclusive use of the nodes.
 #[derive(Debug)]
-pub enum Machines<'a> {
+pub enum Machines {
     /// Shared use: the nodes must not be disrupted.
-    Shared(Share, RwLockReadGuard<'a, ()>),
+    Shared(File),
     /// Exclusive use.
-    Own(RwLockWriteGuard<'a, ()>),
+    Own(File),
 }
 
 /// A Kubernetes component that can be stopped.
@@ -52,77 +42,34 @@ impl Part {
     }
 }
 
-/// A slot for one concurrently running test.
-#[derive(Debug)]
-pub struct Share(());
-
-impl Share {
-    fn count() -> MutexGuard<'static, usize> {
-        SHARED_BY.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn take() -> Self {
-        loop {
-            if let Some(share) = Self::below(BESIDE) {
-                return share;
-            }
-            // Sample one at a time, or two tests would claim the same idle capacity.
-            let _looking = LOOKING.lock().unwrap_or_else(PoisonError::into_inner);
-            if processors_rest() > REST {
-                *Self::count() += 1;
-                return Self(());
-            }
-        }
-    }
-
-    fn below(most: usize) -> Option<Self> {
-        let mut count = Self::count();
-        let is_below = *count < most;
-        *count += usize::from(is_below);
-        is_below.then(|| Self(()))
-    }
+/// Acquires a lock that all test processes share.
+pub(super) fn lock(name: &str, acquire: fn(&File) -> std::io::Result<()>) -> File {
+    let file = File::create(target().join(format!("test-{name}.lock"))).unwrap();
+    acquire(&file).unwrap();
+    file
 }
 
-impl Drop for Share {
-    fn drop(&mut self) {
-        *Self::count() -= 1;
-    }
-}
-
-/// Returns the fraction of time that the CPUs are idle (`/proc/stat`, proc(5)).
-fn processors_rest() -> f64 {
-    let look = || {
-        let text = std::fs::read_to_string("/proc/stat").unwrap_or_default();
-        let first = text.lines().next().unwrap_or_default();
-        let ticks = first.split_whitespace().skip(1).filter_map(|word| word.parse::<f64>().ok());
-        let ticks: Vec<f64> = ticks.collect();
-        // I/O wait counts as idle.
-        (ticks.iter().skip(3).take(2).sum::<f64>(), ticks.iter().sum::<f64>())
-    };
-    let (rest, all) = look();
-    std::thread::sleep(POLL_INTERVAL);
-    let (rest_then, all_then) = look();
-    (rest_then - rest) / (all_then - all).max(1.0)
-}
-
-impl Machines<'static> {
+impl Machines {
     /// Acquires shared use, for a test that does not disrupt the nodes.
     #[must_use]
     pub fn shared() -> Self {
-        let share = Share::take();
-        Self::Shared(share, MACHINES.read().unwrap_or_else(PoisonError::into_inner))
+        let _queue = lock("queue", File::lock);
+        Self::Shared(lock("nodes", File::lock_shared))
     }
 
     /// Acquires exclusive use, for a test that disrupts the nodes.
     #[must_use]
     pub fn own() -> Self {
-        Self::Own(MACHINES.write().unwrap_or_else(PoisonError::into_inner))
+        // Later tests wait in the queue, or they could keep the nodes shared for ever.
+        let _queue = lock("queue", File::lock);
+        Self::Own(lock("nodes", File::lock))
     }
 
     /// Enforces NetworkPolicies with kube-network-policies until the guard is dropped.
     #[must_use]
     #[track_caller]
     pub fn enforce_policies(&self) -> Undo<'_> {
+        parts::require("network-policies");
         let undo = Undo::by(self, tool(&["policies", "off"]));
         self.tool(&["policies", "on"]);
         undo
@@ -150,9 +97,7 @@ impl Machines<'static> {
             (pods.len() == 3 && pods.iter().all(begun)).then_some(())
         });
     }
-}
 
-impl Machines<'_> {
     /// Makes the volumes of deleted clusters available again. The nodes have a fixed number of them.
     #[track_caller]
     pub fn recycle_volumes(&self) {

@@ -1,16 +1,18 @@
 //! A minimal plain-HTTP client for the test cluster's registry.
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::sync::{Mutex, PoisonError};
 
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+use vaultyard_testkit::parts;
 
-use super::nodes::xtask;
+use super::nodes::{lock, xtask};
 use crate::home::Said;
 use crate::plain::ask;
 
-/// The images built so far. The lock keeps two builds from writing the same file.
+/// The images built so far.
 static MADE: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 const LAYER: &str = "application/vnd.oci.image.layer.v1.tar";
 const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
@@ -35,7 +37,7 @@ pub fn own_image() -> String {
     std::env::var("VAULTYARD_IMAGE").expect("VAULTYARD_IMAGE is set by `cargo xtask test`")
 }
 
-/// Builds an image with `cargo xtask image`, once for all tests, and returns its reference in the test registry.
+/// Builds an image with `cargo xtask image`, and returns its reference in the test registry.
 ///
 /// # Panics
 /// If it cannot be built.
@@ -62,6 +64,13 @@ pub fn server_image(software: &str, version: &str) -> String {
 
 #[track_caller]
 fn load(kind: &str) -> String {
+    match kind {
+        "git" | "pause" => {}
+        "module" => parts::require("softhsm"),
+        _ => parts::require(kind),
+    }
+    // Two builds must not write the same file.
+    let _lock = lock("images", File::lock);
     let made = Said::from_command(xtask().args(["image", kind])).done();
     let archive = made.lines().next().unwrap_or_default();
     // If the name includes a version, that is the tag.

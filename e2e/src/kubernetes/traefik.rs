@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value, json};
+use vaultyard_testkit::parts;
 
 use super::Kube;
 use super::cloud::bridge_address;
@@ -46,14 +47,14 @@ impl Traefik {
         let _ = kube.kubectl(&["apply", "-f", &kube.write("traefik.json", &list.to_string())]);
 
         let address = bridge_address(204);
-        let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/test-parts/traefik/traefik");
+        let program = parts::path("traefik", "traefik/traefik");
         let mut traefik = Command::new(program);
         traefik.args(["--global.checknewversion=false", "--global.sendanonymoususage=false"]);
         traefik.arg(format!("--entrypoints.web.address={address}:80"));
         traefik.arg(format!("--entrypoints.websecure.address={address}:443"));
         traefik.arg(format!("--providers.kubernetesingress.ingressendpoint.ip={address}"));
         traefik.arg("--providers.kubernetescrd").stdin(Stdio::null()).stdout(Stdio::null());
-        let process = traefik.spawn().expect("Traefik is missing: `make soak` fetches it");
+        let process = traefik.spawn().unwrap();
         Self { address, process }
     }
 }

@@ -9,7 +9,7 @@ use crate::home::Said;
 #[derive(Debug)]
 pub struct Undo<'a> {
     command: Command,
-    _machines: &'a Machines<'static>,
+    _machines: &'a Machines,
 }
 
 impl<'a> Undo<'a> {
@@ -19,14 +19,14 @@ impl<'a> Undo<'a> {
     /// Without exclusive use of the nodes.
     #[must_use]
     #[track_caller]
-    pub fn new(machines: &'a Machines<'static>, words: &[impl AsRef<str>]) -> Self {
+    pub fn new(machines: &'a Machines, words: &[impl AsRef<str>]) -> Self {
         let mut kubectl = Command::new("kubectl");
         kubectl.args(words.iter().map(AsRef::as_ref));
         Self::by(machines, kubectl)
     }
 
     #[track_caller]
-    pub(super) fn by(machines: &'a Machines<'static>, command: Command) -> Self {
+    pub(super) fn by(machines: &'a Machines, command: Command) -> Self {
         assert!(matches!(machines, Machines::Own(_)), "others use these machines");
         Self { command, _machines: machines }
     }

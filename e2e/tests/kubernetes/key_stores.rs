@@ -11,6 +11,7 @@ use vaultyard_e2e::kubernetes::{
 };
 use vaultyard_e2e::{Google, Said, wait};
 use vaultyard_emulators::google_kms::KEY;
+use vaultyard_testkit::parts;
 
 /// Timeout for a snapshot to appear in the status.
 const LISTED: Duration = Duration::from_secs(60);
@@ -173,6 +174,7 @@ pub(crate) fn an_identity_of_age_that_comes_later_than_the_cluster() {
     let _machines = Machines::shared();
     let folder = tempfile::tempdir().unwrap();
     let identity = folder.path().join("identity");
+    parts::require("age");
     let _ = Said::from_command(Command::new("age-keygen").arg("-o").arg(&identity)).done();
     let recipient = Said::from_command(Command::new("age-keygen").arg("-y").arg(&identity)).done();
     let cluster = declared(&format!(

@@ -20,6 +20,7 @@ mod ingress;
 mod key_stores;
 mod keys;
 mod kills;
+mod lifecycle;
 mod neighbours;
 mod operations;
 mod outages;

@@ -12,11 +12,7 @@ fn wait_out(began: Instant, outage: Duration) {
 
 /// Servers, unsealers and proxies keep working without the API server, and no request fails.
 #[track_caller]
-pub(crate) fn without_the_api_server(
-    machines: &Machines<'static>,
-    cluster: &Kube,
-    outage: Duration,
-) {
+pub(crate) fn without_the_api_server(machines: &Machines, cluster: &Kube, outage: Duration) {
     // Log in first: after the outage, ServiceAccount logins fail for up to a minute until kube-proxy reconnects.
     let access = cluster.access();
     let writing = cluster.start_writing();
@@ -62,7 +58,7 @@ pub(crate) fn with_a_node_cut_off(machines: &Machines, cluster: &Kube, outage: D
     });
 }
 
-pub(crate) fn a_kubelet_is_restarted(machines: &Machines<'static>, cluster: &Kube) {
+pub(crate) fn a_kubelet_is_restarted(machines: &Machines, cluster: &Kube) {
     cluster.survives(|cluster| {
         let kubelet = Part::Kubelet(cluster.node_of(&cluster.leader()));
         machines.stop(&kubelet);

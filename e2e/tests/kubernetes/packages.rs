@@ -1,17 +1,17 @@
 //! Installing without the `vaultyard` CLI: the Helm chart, and the manifest for kubectl.
 
-use std::path::PathBuf;
 use std::process::Command;
 
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE, another_digest, own_image, server_image};
 use vaultyard_e2e::{Said, package, wait};
+use vaultyard_testkit::parts;
 
 const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(170);
 
 fn helm(cluster: &Kube, words: &[&str]) -> Said {
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/test-parts/helm/helm");
+    let program = parts::path("helm", "helm/helm");
     let name = cluster.name();
-    Said::from_command(Command::new(PathBuf::from(program)).args(words).args(["--namespace", name]))
+    Said::from_command(Command::new(program).args(words).args(["--namespace", name]))
 }
 
 /// Returns only the repository, because the chart and the manifest contain the image digest.

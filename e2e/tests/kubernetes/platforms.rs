@@ -142,7 +142,7 @@ fn a_router_can_verify_the_proxies(cluster: &Kube) {
 }
 
 /// The API group would change every cluster that another test creates meanwhile.
-pub(crate) fn openshift_is_detected_by_its_api_group(machines: &Machines<'static>) {
+pub(crate) fn openshift_is_detected_by_its_api_group(machines: &Machines) {
     let (cluster, name) =
         (Kube::declared(SINGLE), "securitycontextconstraints.security.openshift.io");
     let definition = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": name}, "spec": {

@@ -49,7 +49,7 @@ pub(crate) fn an_audit_file_that_has_grown(cluster: &Kube) {
 }
 
 /// Deletes a server's pod while its node is cordoned.
-pub(crate) fn a_node_that_cannot_hold_its_pod(machines: &Machines<'static>, cluster: &Kube) {
+pub(crate) fn a_node_that_cannot_hold_its_pod(machines: &Machines, cluster: &Kube) {
     cluster.survives(|cluster| {
         let standby = cluster.standby();
         let node = cluster.node_of(&standby);

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE, Undo, image, server_image};
 use vaultyard_e2e::wait;
+use vaultyard_testkit::parts;
 
 const PAGE: &str = include_str!("../../../docs/secrets-in-pods.md");
 const PARTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/test-parts");
@@ -74,6 +75,7 @@ struct Operator(Child);
 impl Operator {
     /// Starts it outside the cluster, where the name of the cluster's Service needs an entry in `/etc/hosts`.
     fn start(cluster: &Kube) -> Self {
+        parts::require("external-secrets");
         let definitions = format!("{PARTS}/external-secrets-definitions");
         let _ = cluster.kubectl(&["apply", "--server-side", "-f", &definitions]);
         let _ = cluster.kubectl(&["wait", "--for=condition=Established", "-f", &definitions]);
@@ -96,7 +98,7 @@ impl Drop for Operator {
     }
 }
 
-pub(crate) fn external_secrets_operator_copies_a_secret(machines: &Machines<'static>) {
+pub(crate) fn external_secrets_operator_copies_a_secret(machines: &Machines) {
     let cluster = Kube::declared_up(SINGLE);
     let (_operator, shop) = (Operator::start(&cluster), shop(&cluster));
     let _undo =

@@ -47,7 +47,7 @@ const KEPT: [(&str, &str); 6] = [
 /// Secrets that are reissued when deleted.
 const ISSUED: [&str; 3] = ["-server-certificates", "-identities", "-proxy-certificate"];
 
-type Part = fn(&Machines<'static>, &Kube);
+type Part = fn(&Machines, &Kube);
 
 /// Exclusive use of the nodes blocks all other tests, so these scenarios share one cluster.
 const PARTS: [(&str, Part); 4] = [

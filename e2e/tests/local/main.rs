@@ -26,6 +26,7 @@ mod holds;
 mod import;
 mod keys;
 mod kills;
+mod lifecycle;
 mod misplaced_data;
 mod monitoring;
 mod packages;

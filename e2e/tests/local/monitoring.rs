@@ -6,6 +6,7 @@ use std::path::Path;
 
 use vaultyard_e2e::prometheus::{DiscardingCollector, Prometheus, begin_root_generation};
 use vaultyard_e2e::{Cluster, Home, SERVERS};
+use vaultyard_testkit::parts;
 
 #[test]
 fn prometheus_fills_the_dashboard_and_fires_the_right_alerts() {
@@ -34,6 +35,7 @@ fn monitor(home: Home, servers: &str) {
     let leader = cluster.leader();
     let home = cluster.home();
     let render = |kind: &str| home.run(&["render", "--monitoring", kind]).done();
+    parts::require("prometheus");
     let prometheus = Prometheus::start(Path::new("prometheus"), home.address(), render);
     let _ = home.run(&["snapshot", "take"]).done();
     let _ = home.run(&["snapshot", "verify", "--restore"]).done();

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use vaultyard_e2e::{Home, Said};
+use vaultyard_testkit::parts;
 
 const ENVIRONMENTS: &str = "
   - {name: development}
@@ -85,8 +86,7 @@ fn opentofu_accepts_every_golden_module_for_google_cloud() {
 /// takes most of the time.
 pub(crate) fn opentofu_accepts(installation: &str, providers: &[(&str, &str)]) {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let prefix = repository.join("target/test-parts/conda").join(installation);
-    assert!(prefix.exists(), "OpenTofu is missing: run `make test` or `make soak`");
+    let prefix = parts::path(installation, &format!("conda-{installation}"));
     let (home, mut root) = (Home::new(), String::new());
     for file in std::fs::read_dir(repository.join("crates/render/golden/prerequisites")).unwrap() {
         let file = file.unwrap().path();

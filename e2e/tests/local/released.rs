@@ -1,5 +1,6 @@
 //! The current binary reads everything that released versions have stored.
 
+use jiff::Timestamp;
 use serde_json::Value;
 use vaultyard_e2e::{Cluster, Home};
 
@@ -103,4 +104,28 @@ fn a_pipeline_of_00bb33f7_opens_with_its_logs_releases_and_approvals_and_deliver
         let plan = home.run(&["releases", "show", release]).done();
         assert!(plan.contains("superseded by") && plan.contains("log_level"), "{plan}");
     }
+}
+
+/// The pipeline delivered a release with settings. A second one was approved, but not delivered.
+#[test]
+fn a_pipeline_of_85dc8bab_delivers_its_approved_release_and_keeps_what_its_settings_generated() {
+    let home = Home::from_released_pipeline("85dc8bab");
+    let _ = home.run(&["history", "verify"]).done();
+    let _ = home.shell("cd state; vaultyard --state production up --detach").done();
+    // The approval has expired since. Only `deliver` goes back in time, because the servers need current certificates.
+    let approved: Timestamp = "2026-12-29T05:00:00Z".parse().unwrap();
+    let _ = home.write("past", &approved.duration_since(Timestamp::now()).as_secs().to_string());
+    let delivered = home.shell(
+        "VAULTYARD_FAULT_CLOCK=past vaultyard deliver --author author@example.com --output json",
+    );
+    let expected = ("vault-15748641e0e1".to_owned(), vec![true]);
+    assert_eq!((delivered.code, delivery_state(&delivered)), (Some(0), expected), "{delivered:#?}");
+
+    let read = "bao kv get secret/kept >&2; bao read -field=token_ttl auth/approle/role/a; echo
+        bao read -field=role_id auth/approle/role/a/role-id; echo
+        bao read -field=latest_version transit/keys/a; echo; bao read -field=issuer_id pki/issuer/root";
+    let generated = home.shell("cat pipeline-a/expected").done();
+    assert_eq!(in_production(&home, read), format!("1200\n{}", generated.trim()));
+    let _ = home.run(&["history", "verify"]).done();
+    let _ = home.run(&["plan", "--environment", "production", "--detailed-exitcode"]).done();
 }

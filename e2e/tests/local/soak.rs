@@ -5,10 +5,10 @@ mod delivery;
 mod plugins;
 mod variants;
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use vaultyard_e2e::{Cluster, Home, binary, wait};
+use vaultyard_testkit::parts;
 
 #[test]
 fn opentofu_accepts_every_golden_module_for_aws_and_azure() {
@@ -68,8 +68,7 @@ fn three_servers_restore_and_roll_back_700_mib_under_write_load() {
 /// Upgrades Vaultyard itself on one machine: the released binary is replaced, and `restart` switches to the new one.
 #[test]
 fn the_released_binary_is_upgraded_to_this_one_while_clients_write() {
-    let released = std::env::var_os("VAULTYARD_RELEASED_BIN");
-    let released = PathBuf::from(released.expect("`cargo xtask soak --faults` builds it"));
+    let released = parts::built("released-binary", "released/build/debug/vaultyard");
     let home = Home::new();
     home.has_program(&released);
     let mut cluster = Cluster::from_parts(home, &[]);

@@ -6,7 +6,7 @@ use crate::go_build::{self, Build};
 const CERT_MANAGER: &str = "1.21.3";
 
 /// Builds the policy checker unless it is cached.
-pub(super) fn fetch() -> Result<(), String> {
+pub(crate) fn fetch() -> Result<(), String> {
     let build = Build {
         name: "cert-manager".to_owned(),
         what: format!("the policies of cert-manager {CERT_MANAGER} (once; a minute)"),

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::go_build::{self, Build};
-use crate::parts::{NPM, PIP, debian, folder};
+use crate::parts::{NPM, PIP, folder};
 use crate::shell::{self, fault, remove};
 
 /// The version of fake-gcs-server, a Google Cloud Storage emulator. Tests use it in the directory name.
@@ -17,24 +17,24 @@ const AZURITE: &str = "3.35.0";
 /// The file that records the source of a download.
 const ORIGIN: &str = "origin";
 
-/// Builds or fetches the missing emulators.
-pub(super) fn fetch() -> Result<(), String> {
-    fake_gcs_server().placed(&format!("fake-gcs-server-{FAKE_GCS}"))?;
-    pinned(&format!("moto-{MOTO}"), "AWS, from PyPI", "requirements.txt", pip_install)?;
-    // Without npm, the tests that need Azurite are left out and reported.
-    if NPM.is_there() || debian::can_install() {
-        pinned(
-            &format!("azurite-{AZURITE}"),
-            "Azure Storage, from npm",
-            "package-lock.json",
-            npm_install,
-        )?;
-    }
-    Ok(())
+/// Fetches moto unless it is cached.
+pub(crate) fn moto() -> Result<(), String> {
+    pinned(&format!("moto-{MOTO}"), "AWS, from PyPI", "requirements.txt", pip_install)
 }
 
-fn fake_gcs_server() -> Build {
-    Build {
+/// Fetches Azurite unless it is cached.
+pub(crate) fn azurite() -> Result<(), String> {
+    pinned(
+        &format!("azurite-{AZURITE}"),
+        "Azure Storage, from npm",
+        "package-lock.json",
+        npm_install,
+    )
+}
+
+/// Builds fake-gcs-server unless it is cached.
+pub(crate) fn fake_gcs_server() -> Result<(), String> {
+    let build = Build {
         name: "fake-gcs-server".to_owned(),
         what: format!("fake-gcs-server {FAKE_GCS} (once; some minutes)"),
         sources: "clouds",
@@ -43,7 +43,8 @@ fn fake_gcs_server() -> Build {
         // The tag omits gRPC's service mesh support, a third of the source.
         flags: [go_build::unoptimised(), vec!["-tags=disable_grpc_modules".to_owned()]].concat(),
         linked_with: "-s -w".to_owned(),
-    }
+    };
+    build.placed(&format!("fake-gcs-server-{FAKE_GCS}"))
 }
 
 /// Fetches the packages pinned in `xtask/clouds`, unless they were installed from the same pins.

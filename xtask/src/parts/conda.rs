@@ -22,7 +22,7 @@ const ORIGIN: &str = "origin";
 /// Installs the packages unless they are present, and returns the directory of their programs. Returns `None` if this
 /// machine has no `micromamba` or another architecture.
 pub(crate) fn install(name: &str, packages: &[Package]) -> Result<Option<PathBuf>, String> {
-    let prefix = folder().join("conda").join(name);
+    let prefix = folder().join(format!("conda-{name}"));
     if is_installed(name, packages) {
         return Ok(Some(prefix.join("bin")));
     }
@@ -50,13 +50,13 @@ pub(crate) fn install(name: &str, packages: &[Package]) -> Result<Option<PathBuf
 }
 
 /// Returns whether exactly these packages are installed under this name.
-pub(super) fn is_installed(name: &str, packages: &[Package]) -> bool {
-    let noted = std::fs::read_to_string(folder().join("conda").join(name).join(ORIGIN));
+fn is_installed(name: &str, packages: &[Package]) -> bool {
+    let noted = std::fs::read_to_string(folder().join(format!("conda-{name}")).join(ORIGIN));
     noted.is_ok_and(|noted| noted == origin(packages))
 }
 
 /// Returns whether this machine has `micromamba` and the packages' architecture.
-pub(super) fn can_install() -> bool {
+pub(crate) fn can_install() -> bool {
     std::env::consts::ARCH == "x86_64"
         && shell::output(Command::new("micromamba").arg("--version")).is_ok()
 }

@@ -65,7 +65,7 @@ const HOME: &str = "definitions";
 const ORIGIN: &str = "origin";
 
 /// Fetches the missing CRDs.
-pub(super) fn fetch() -> Result<(), String> {
+pub(crate) fn fetch() -> Result<(), String> {
     let home = folder().join(HOME);
     let noted = home.join(ORIGIN);
     let origin: String = MODULES.iter().map(Module::line).collect();

@@ -6,7 +6,7 @@ use crate::go_build::{self, Build};
 const EXTERNAL_DNS: &str = "0.21.0";
 
 /// Builds the test tool unless it is cached.
-pub(super) fn fetch() -> Result<(), String> {
+pub(crate) fn fetch() -> Result<(), String> {
     let what = format!("the registry of external-dns {EXTERNAL_DNS} (once; a minute)");
     built("external-dns", &["."], what, go_build::unoptimised())
 }

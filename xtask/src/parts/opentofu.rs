@@ -37,7 +37,6 @@ const AZURE: Package = Package {
     sha256: "4e27e87d9a8020f281d29ce89740d35e6930e041e02ca248bc2f75512e81cda8",
 };
 
-const WITH_GOOGLE: &str = "opentofu-google";
 const UNAVAILABLE: &str = "cannot install OpenTofu: it requires micromamba and x86-64";
 
 /// Installs OpenTofu and its Vault provider, and returns the directory that contains `bin` and `plugins`.
@@ -47,20 +46,12 @@ pub(crate) fn fetch() -> Result<PathBuf, String> {
     prefix.ok_or_else(|| UNAVAILABLE.to_owned())
 }
 
-/// Installs OpenTofu and its Google provider, if this machine can.
-pub(crate) fn for_tests() -> Result<(), String> {
-    conda::install(WITH_GOOGLE, &[OPENTOFU, GOOGLE]).map(drop)
+/// Installs OpenTofu and its Google provider.
+pub(crate) fn with_google() -> Result<(), String> {
+    conda::install("opentofu-google", &[OPENTOFU, GOOGLE]).map(drop)
 }
 
-/// Installs OpenTofu and its providers for AWS and Azure. Only the soak tests use them, because they take 400 MB.
-pub(crate) fn for_soak() -> Result<(), String> {
-    let programs = conda::install("opentofu-clouds", &[OPENTOFU, AWS, AZURE])?;
-    programs.map(drop).ok_or_else(|| UNAVAILABLE.to_owned())
-}
-
-/// Returns the reason if [`for_tests`] cannot provide them.
-pub(crate) fn unavailable() -> Option<String> {
-    let is_available =
-        conda::is_installed(WITH_GOOGLE, &[OPENTOFU, GOOGLE]) || conda::can_install();
-    (!is_available).then(|| UNAVAILABLE.to_owned())
+/// Installs OpenTofu and its providers for AWS and Azure, which take 400 MB.
+pub(crate) fn with_aws_and_azure() -> Result<(), String> {
+    conda::install("opentofu-clouds", &[OPENTOFU, AWS, AZURE]).map(drop)
 }

@@ -1,7 +1,5 @@
 //! A Prometheus for the test cluster. Debian's is built without Kubernetes service discovery.
 
-use std::path::PathBuf;
-
 use crate::parts::conda::{self, Package};
 
 const PACKAGE: Package = Package {
@@ -11,10 +9,7 @@ const PACKAGE: Package = Package {
     sha256: "8fa3d0b91d722c2e98ce9f74f497f9e5a7134f60cd9454766a84bd887b948954",
 };
 
-/// Installs Prometheus, and returns its binary.
-pub(crate) fn fetch() -> Result<PathBuf, String> {
-    let programs = conda::install("prometheus", &[PACKAGE])?;
-    let programs =
-        programs.ok_or("cannot install Prometheus: it requires micromamba and x86-64")?;
-    Ok(programs.join("prometheus"))
+/// Installs Prometheus.
+pub(crate) fn fetch() -> Result<(), String> {
+    conda::install("prometheus", &[PACKAGE]).map(drop)
 }

@@ -1,12 +1,11 @@
 //! HashiCorp Vault, from conda-forge or else built from source. Its licence (BUSL-1.1) lets us test with it, but not
 //! redistribute it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::go_build::Build;
 use crate::parts::conda::{self, Package};
 use crate::parts::{folder, link};
-use crate::shell::write;
 
 /// The versions that soak tests and benchmarks upgrade between.
 pub(crate) const VERSIONS: [&str; 2] = ["1.21.0", "1.21.1"];
@@ -31,12 +30,6 @@ pub(crate) fn all_versions() -> impl Iterator<Item = &'static str> {
     VERSIONS.into_iter().chain([PREBUILT.version, SECOND_MAJOR.version])
 }
 
-/// Returns the reason if this machine cannot install Vault 2.
-pub(crate) fn second_major_unavailable() -> Option<String> {
-    let is_available = conda::is_installed("vault-2", &[SECOND_MAJOR]) || conda::can_install();
-    (!is_available).then(|| "HashiCorp Vault 2 needs micromamba on the PATH, on x86-64".to_owned())
-}
-
 /// Returns the path of a built version.
 pub(crate) fn program(version: &str) -> PathBuf {
     folder().join(folder_of(version)).join("vault")
@@ -47,23 +40,27 @@ fn folder_of(version: &str) -> String {
     format!("vault-{version}")
 }
 
-/// Builds all versions that are not cached, and installs them where tests look for them.
+/// Builds the versions that benchmarks upgrade between, unless they are cached.
 pub(crate) fn build() -> Result<(), String> {
-    for_tests()?;
-    VERSIONS.iter().try_for_each(|version| build_for_version(version).placed(&folder_of(version)))
+    VERSIONS.into_iter().try_for_each(fetch)
 }
 
-/// Installs Vault 2 if possible, and one version of Vault 1, which it records for the tests.
-pub(crate) fn for_tests() -> Result<(), String> {
-    if let Some(programs) = conda::install("vault-2", &[SECOND_MAJOR])? {
-        link(&programs, &folder_of(SECOND_MAJOR.version))?;
+/// Installs one version where tests look for it.
+pub(crate) fn fetch(version: &str) -> Result<(), String> {
+    let name = folder_of(version);
+    match [PREBUILT, SECOND_MAJOR].into_iter().find(|it| it.version == version) {
+        Some(package) => {
+            link(&conda::install(&name, &[package])?.ok_or("cannot find micromamba")?, &name)
+        }
+        None => build_for_version(version).placed(&name),
     }
-    let [.., built] = VERSIONS;
-    let version = match conda::install("vault", &[PREBUILT])? {
-        Some(programs) => link(&programs, &folder_of(PREBUILT.version)).map(|()| PREBUILT.version),
-        None => build_for_version(built).placed(&folder_of(built)).map(|()| built),
-    };
-    write(&folder().join("vault-version"), version?)
+}
+
+/// Installs the version of Vault 1 that is quickest to get, and records it for the tests.
+pub(crate) fn default() -> Result<(), String> {
+    let version = if conda::can_install() { PREBUILT.version } else { VERSIONS[1] };
+    fetch(version)?;
+    link(Path::new(version), "vault-version")
 }
 
 /// Returns the build of one version.

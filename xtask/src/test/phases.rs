@@ -18,11 +18,11 @@ impl Phases {
     }
 
     /// Runs one phase. Its error includes the heading.
-    pub(super) fn run(
+    pub(super) fn run<T>(
         &mut self,
         heading: &'static str,
-        phase: impl FnOnce() -> Result<(), String>,
-    ) -> Result<(), String> {
+        phase: impl FnOnce() -> Result<T, String>,
+    ) -> Result<T, String> {
         println!("\n== {heading}");
         let began = Instant::now();
         let outcome = phase();
@@ -51,7 +51,7 @@ mod tests {
     fn a_run_stops_at_the_first_failing_phase_and_names_it() {
         let outcome = Phases::timed(|phases| {
             phases.run("one", || Ok(()))?;
-            phases.run("two", || Err("broken".to_owned()))?;
+            phases.run::<()>("two", || Err("broken".to_owned()))?;
             phases.run("three", || panic!("reached"))
         });
         assert_eq!(outcome.unwrap_err(), "broken\n\n== FAILED: two");

@@ -5,4 +5,6 @@
 
 mod client;
 mod cloudflare;
+mod providers;
 mod server;
+mod take_over;

@@ -13,6 +13,7 @@ use vaultyard_registry::client::{Registries, Settings};
 use vaultyard_registry::logins::LoginFiles;
 use vaultyard_registry::manifest::{Descriptor, OCI_INDEX, OCI_MANIFEST};
 use vaultyard_registry::store::{Feed, Image, Store};
+use vaultyard_testkit::parts;
 
 pub(crate) const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const LAYER: &str = "application/vnd.oci.image.layer.v1.tar+gzip";
@@ -106,6 +107,7 @@ pub(crate) fn digest(named: &Value) -> Digest {
 
 /// Runs skopeo and returns its output.
 pub(crate) fn skopeo(words: &[&str]) -> Vec<u8> {
+    parts::require("registry");
     let done = Command::new("skopeo").args(words).output();
     let done = done.expect("skopeo is missing: apt-get install skopeo");
     assert!(done.status.success(), "{words:?}: {}", String::from_utf8_lossy(&done.stderr));

@@ -9,6 +9,7 @@ use vaultyard_render::kubernetes::{Object, Release, installation, optional, work
 use vaultyard_target_kubernetes::apply::{Applied, ApplyError, Options, Owner};
 use vaultyard_target_kubernetes::{Kind, Reason, Reference};
 use vaultyard_testkit::matrix;
+use vaultyard_testkit::parts;
 
 use crate::place::{TestNamespaces, in_a_place, within};
 
@@ -26,9 +27,8 @@ fn checkout() -> PathBuf {
 /// Returns the CRDs of all third-party kinds that Vaultyard renders: the upstream ones, and our own for Google's and
 /// Traefik's.
 fn definitions() -> Vec<Value> {
-    let folder = checkout().join("target/test-parts/definitions");
-    let missing = "the CRDs are missing: `cargo xtask cluster up` fetches them";
-    let found = std::fs::read_dir(&folder).expect(missing).flatten().map(|entry| entry.path());
+    let folder = parts::path("definitions", "definitions");
+    let found = std::fs::read_dir(&folder).unwrap().flatten().map(|entry| entry.path());
     let yaml = found.filter(|path| path.extension().is_some_and(|ending| ending == "yaml"));
     let own =
         ["google", "traefik"].map(|it| checkout().join(format!("crates/render/schemas/{it}.yaml")));

@@ -1,6 +1,6 @@
 //! Test fixtures: the real binaries, and a state directory to run them in.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -19,23 +19,9 @@ use vaultyard_target_local::{
     LocalLauncher, Paths, ServerFolder, Spawner, StateDirectory, addresses,
 };
 
+pub(crate) use vaultyard_testkit::openbao::program as bao;
+
 use crate::sample;
-
-/// A part that the tests need, below `target/test-parts/`.
-pub(crate) fn part(name: &str) -> PathBuf {
-    let parts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/test-parts");
-    let path = std::path::absolute(parts.join(name)).unwrap();
-    assert!(path.exists(), "{} is missing; run `cargo xtask parts`", path.display());
-    path
-}
-
-/// Returns the OpenBao 2.7.2 binary.
-pub(crate) fn bao() -> PathBuf {
-    match std::env::var_os("VAULTYARD_TEST_BAO") {
-        Some(path) => PathBuf::from(path),
-        None => part("openbao-2.7.2/bao"),
-    }
-}
 
 struct WallClock;
 

@@ -103,7 +103,7 @@ fn an_unplanned_leader_loss_fails_requests(cluster: &Kube) {
 }
 
 /// Drains each node of all its pods, including those of other clusters.
-pub(crate) fn nodes_one_after_the_other(machines: &Machines<'static>, cluster: &Kube) {
+pub(crate) fn nodes_one_after_the_other(machines: &Machines, cluster: &Kube) {
     fails_no_request(cluster, |cluster| {
         for node in ["node-a", "node-b", "node-c"] {
             machines.drain(node);
@@ -114,7 +114,7 @@ pub(crate) fn nodes_one_after_the_other(machines: &Machines<'static>, cluster: &
 }
 
 /// Preempts every pod on the leader's node, including those of other clusters.
-pub(crate) fn a_preempted_leader(machines: &Machines<'static>, cluster: &Kube) {
+pub(crate) fn a_preempted_leader(machines: &Machines, cluster: &Kube) {
     let image = own_image();
     let class = json!({
         "apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass",

@@ -11,6 +11,7 @@ use vaultyard_e2e::Said;
 use vaultyard_e2e::kubernetes::{BRIDGE, Container, Kube, Machines};
 use vaultyard_e2e::prometheus::{DiscardingCollector, Prometheus, begin_root_generation};
 use vaultyard_render::kubernetes::deletion_policy::MAY_BE_DELETED;
+use vaultyard_testkit::parts;
 
 const NODES: [&str; 3] = ["node-a", "node-b", "node-c"];
 
@@ -84,7 +85,7 @@ fn on_node(node: &str, script: &str) -> Said {
 
 #[test]
 fn prometheus_fills_the_dashboard_and_fires_the_right_alerts() {
-    let program = std::env::var_os("VAULTYARD_PROMETHEUS").expect("run `make soak`");
+    let program = parts::path("prometheus-kubernetes", "conda-prometheus/bin/prometheus");
     let _machines = Machines::shared();
     let (cluster, collector) = (Kube::declared(""), DiscardingCollector::start(BRIDGE.into()));
     let name = cluster.name();

@@ -1,20 +1,15 @@
 //! Upgrading Vaultyard on Kubernetes by running the new release's `up` with its image.
 
-use std::path::PathBuf;
-
 use vaultyard_e2e::kubernetes::{Kube, Machines, own_image};
+use vaultyard_testkit::parts;
 
 use crate::changes::drains::fails_no_request;
 
 #[test]
 fn the_released_binary_is_upgraded_to_this_one_while_clients_write() {
     let _machines = Machines::shared();
-    let named = |name| {
-        std::env::var(name)
-            .unwrap_or_else(|_| panic!("`cargo xtask soak --kubernetes` sets {name}"))
-    };
-    let program = PathBuf::from(named("VAULTYARD_RELEASED_BIN"));
-    let image = named("VAULTYARD_RELEASED_IMAGE");
+    let program = parts::built("released-binary", "released/build/debug/vaultyard");
+    let image = std::fs::read_to_string(parts::built("released-image", "released/image")).unwrap();
     let cluster = Kube::declared("");
     // Other tests applied the CRD with kubectl, and this release's CRD differs.
     let words = ["up", "-f", &cluster.document(), "--adopt", "--image", &image];

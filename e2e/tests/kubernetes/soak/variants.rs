@@ -1,4 +1,4 @@
-//! Slow variants of features that `make test` also covers. Each is defined next to its feature's other tests.
+//! Slow variants of features that have a quicker test too. Each is defined next to its feature's other tests.
 
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 

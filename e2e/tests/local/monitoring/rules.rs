@@ -6,6 +6,7 @@ use std::process::Command;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use vaultyard_e2e::{Home, Said};
+use vaultyard_testkit::parts;
 
 /// The time at which the alerts are checked. Series have one sample a minute.
 const MINUTES: u32 = 80;
@@ -98,6 +99,7 @@ fn every_alert_has_a_case_that_fires_and_one_that_does_not() {
 
 #[track_caller]
 fn promtool(action: &str, files: impl IntoIterator<Item = std::path::PathBuf>) {
+    parts::require("prometheus");
     let said = Said::from_command(Command::new("promtool").args([action, "rules"]).args(files));
     assert_eq!(said.code, Some(0), "{}", said.stderr);
 }

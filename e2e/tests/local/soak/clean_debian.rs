@@ -1,12 +1,11 @@
 //! Each package is installed on a clean Debian, where a non-root user runs the commands from the README.
 
-use std::path::Path;
 use std::process::Command;
 
 use vaultyard_e2e::{Said, package};
+use vaultyard_testkit::parts;
 
 const README: &str = include_str!("../../../../README.md");
-const DEBIAN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/test-parts/debian");
 
 /// Returns the README's commands from `vaultyard up` to reading the secret.
 fn lines_of_the_readme() -> String {
@@ -18,10 +17,10 @@ fn lines_of_the_readme() -> String {
 /// Copies the package with this suffix to `/tmp` in the clean system, then installs, tests and removes it.
 #[track_caller]
 fn try_out(ending: &str, install: &str, remove: &str) {
-    assert!(Path::new(DEBIAN).is_dir(), "no clean Debian: run `cargo xtask test --packages`");
+    let debian = parts::path("debian", "debian");
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path().join("debian");
-    let _ = Said::from_command(Command::new("cp").arg("-a").arg(DEBIAN).arg(&root)).done();
+    let _ = Said::from_command(Command::new("cp").arg("-a").arg(debian).arg(&root)).done();
     let package = package(ending);
     std::fs::copy(&package, root.join("tmp").join(package.file_name().unwrap())).unwrap();
     let tried = format!("{}\nvaultyard destroy --yes vault\n", lines_of_the_readme());

@@ -1,4 +1,4 @@
-//! Slow variants of features that `make test` also covers. Each is defined next to its feature's other tests.
+//! Slow variants of features that have a quicker test too. Each is defined next to its feature's other tests.
 
 #[test]
 fn a_version_that_serves_but_lags() {

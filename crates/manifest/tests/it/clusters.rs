@@ -97,7 +97,7 @@ fn plain() -> GoogleLoadBalancer {
 fn what_stands_in_front_arrives() {
     let google = |name: &str| GoogleName::new(name);
     let object = |name: &str| ObjectName::new(name).unwrap();
-    let cluster = read(include_str!("good/ingress-gce.yaml"));
+    let cluster = read(include_str!("../good/ingress-gce.yaml"));
     let front = cluster.ingress.front.unwrap();
     assert_eq!(front.way, RouteKind::Ingress { class: object("gce") });
     let names = ["vault-2026", "vault-2027"].map(|name| google(name).unwrap());
@@ -116,7 +116,7 @@ fn what_stands_in_front_arrives() {
         Monitoring { collector, alerts: true, dashboard: true, runbooks: None }
     );
 
-    let cluster = read(include_str!("good/ingress-nginx.yaml"));
+    let cluster = read(include_str!("../good/ingress-nginx.yaml"));
     let front = cluster.ingress.front.unwrap();
     assert_eq!(front.tls, FrontTls::Secret(object("web")));
     assert_eq!(front.google, None);
@@ -124,13 +124,13 @@ fn what_stands_in_front_arrives() {
     let namespace = Some(object("monitoring"));
     assert_eq!(cluster.monitoring.collector, Some(Collector::Operator { labels, namespace }));
 
-    let front = read(include_str!("good/ingress-gateway.yaml")).ingress.front.unwrap();
+    let front = read(include_str!("../good/ingress-gateway.yaml")).ingress.front.unwrap();
     let (namespace, listener) = (Some(object("infra")), Some(object("https")));
     assert_eq!(front.way, RouteKind::SharedGateway { name: object("shared"), namespace, listener });
     assert_eq!(front.tls, FrontTls::OwnCertificate);
     assert_eq!(front.google, Some(plain()));
 
-    let front = read(include_str!("good/kubernetes-ingress-passthrough.yaml")).ingress.front;
+    let front = read(include_str!("../good/kubernetes-ingress-passthrough.yaml")).ingress.front;
     let front = front.unwrap();
     assert_eq!(front.way, RouteKind::Gateway { class: object("istio") });
     assert_eq!((front.tls, front.google), (FrontTls::Passthrough, None));
@@ -138,7 +138,7 @@ fn what_stands_in_front_arrives() {
 
 #[test]
 fn what_others_ask_of_objects_and_pods_is_read_as_in_a_pod() {
-    let kubernetes = read(include_str!("good/kubernetes-among-others.yaml")).kubernetes;
+    let kubernetes = read(include_str!("../good/kubernetes-among-others.yaml")).kubernetes;
     assert_eq!(kubernetes, vaultyard_testkit::matrix::among_others(3).kubernetes);
 }
 
@@ -152,14 +152,14 @@ fn a_class_of_google_needs_no_word_about_it() {
 
 #[test]
 fn servers_that_share_a_bucket_have_small_volumes_and_are_patient() {
-    let servers = read(include_str!("good/storage-bucket.yaml")).servers;
+    let servers = read(include_str!("../good/storage-bucket.yaml")).servers;
     assert_eq!(servers.bucket, Bucket::new("vault-data"));
     assert_eq!((servers.volume_bytes, servers.time_limit()), (1 << 30, 5));
 }
 
 #[test]
 fn every_field_arrives() {
-    let cluster = read(include_str!("good/everything.yaml"));
+    let cluster = read(include_str!("../good/everything.yaml"));
     assert_eq!(cluster.name.as_str(), "trial");
     assert_eq!(cluster.servers.replicas.count(), 5);
     let zones: Vec<&str> = cluster.servers.zones.iter().map(|zone| zone.as_str()).collect();
@@ -209,12 +209,12 @@ fn pods_find_the_key_of_ownership_texts_in_the_folder_of_provider_files() {
 
 #[test]
 fn stores_and_encryptions_arrive_with_their_defaults() {
-    let google = read(include_str!("good/keys-google.yaml")).keys;
+    let google = read(include_str!("../good/keys-google.yaml")).keys;
     assert_eq!(google.store.to_string(), "gs://vault-keys/clusters/vault");
     let key = "Google Cloud KMS projects/p/locations/europe-west4/keyRings/r/cryptoKeys/k";
     assert_eq!(google.encryption.to_string(), key);
 
-    let aws = read(include_str!("good/keys-aws.yaml")).keys;
+    let aws = read(include_str!("../good/keys-aws.yaml")).keys;
     assert_eq!(
         aws.store.to_string(),
         "s3://vault-keys/vault in eu-central-1",
@@ -225,14 +225,14 @@ fn stores_and_encryptions_arrive_with_their_defaults() {
     let Encryption::AwsKms { key, endpoint: None, .. } = aws.encryption else { panic!("a key") };
     assert_eq!(key.as_str(), "alias/vault");
 
-    let azure = read(include_str!("good/keys-azure.yaml"));
+    let azure = read(include_str!("../good/keys-azure.yaml"));
     let stores = azure.stores().map(Store::to_string);
     assert_eq!(stores, ["az://vault/vault in example", "az://vault/vault/snapshots in example"]);
     assert!(matches!(azure.snapshots.store, Store::AzureBlob { endpoint: Some(_), .. }));
     let key = "Azure Key Vault unseal in example.vault.azure.net";
     assert_eq!(azure.keys.encryption.to_string(), key);
 
-    let text = include_str!("good/kubernetes-keys-transit.yaml");
+    let text = include_str!("../good/kubernetes-keys-transit.yaml");
     let transit = parse("test.yaml", text, Target::Kubernetes).unwrap().keys;
     assert_eq!(transit.store, Store::KubernetesSecret);
     let Encryption::Transit(Transit { address, mount, login, .. }) = transit.encryption else {
@@ -247,9 +247,9 @@ fn stores_and_encryptions_arrive_with_their_defaults() {
     let token = "/var/run/secrets/vaultyard.dev/transit/token";
     assert_eq!(token_file, PathBuf::from(token));
 
-    let pkcs11 = read(include_str!("good/keys-pkcs11.yaml")).keys.encryption;
+    let pkcs11 = read(include_str!("../good/keys-pkcs11.yaml")).keys.encryption;
     assert_eq!(pkcs11.to_string(), "the key unseal of the token vault");
-    let age = read(include_str!("good/keys-age.yaml")).keys.encryption;
+    let age = read(include_str!("../good/keys-age.yaml")).keys.encryption;
     assert!(matches!(age, Encryption::Age { recipients, .. } if recipients.len() == 1));
 }
 

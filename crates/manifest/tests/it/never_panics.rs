@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use vaultyard_manifest::{Cluster, Findings, Target, parse};
 
-const VALID: &str = include_str!("good/everything.yaml");
+const VALID: &str = include_str!("../good/everything.yaml");
 
 /// Parses the content and checks the invariants of the result.
 fn check(content: &[u8]) -> Result<Cluster, Findings> {

@@ -1,7 +1,5 @@
 //! Tests on BIND that external-dns and Vaultyard take over each other's records without changing them.
 
-#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;

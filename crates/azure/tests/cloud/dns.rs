@@ -1,7 +1,5 @@
 //! Tests against a fake of Azure DNS (<https://learn.microsoft.com/en-us/rest/api/dns/record-sets/create-or-update>).
 
-#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
 use serde_json::json;
 use vaultyard_azure::{Account, AzureDns};
 use vaultyard_emulators::azure_dns::FakeAzureDns;

@@ -1,0 +1,4 @@
+//! Properties of the planner on random histories.
+
+mod histories;
+mod rollouts;
