@@ -161,6 +161,11 @@ impl Client {
         Self { access: access.clone(), open: None }
     }
 
+    /// Uses another token for later requests.
+    pub fn set_token(&mut self, token: &str) {
+        token.clone_into(&mut self.access.token);
+    }
+
     /// Sends `body` to `/v1/PATH` and waits for the response.
     ///
     /// # Errors

@@ -1,6 +1,7 @@
 //! Evaluates a request against a set of policies.
 
 use std::fmt;
+use std::mem::discriminant;
 
 use crate::tree::{self, PatternTree};
 use crate::{Capability, Pattern, Policy, Rule, TooComplex};
@@ -25,6 +26,8 @@ pub enum Doubt<'a> {
     Expiration(&'a Rule),
     /// This rule permits only some requests.
     Constraint(&'a Rule),
+    /// This rule decides a listing only on some servers.
+    ListOrder(&'a Rule),
 }
 
 impl fmt::Display for Doubt<'_> {
@@ -33,11 +36,27 @@ impl fmt::Display for Doubt<'_> {
             Self::Template(rule) => {
                 (rule, "has a template, whose value is not known before a login")
             }
+            Self::ListOrder(rule) => {
+                (rule, "decides a list request only on some versions of OpenBao and Vault")
+            }
             Self::Expiration(rule) => (rule, "expires"),
             Self::Constraint(rule) => (rule, "constrains the request, for example its parameters"),
         };
         write!(f, "the rule for {} {reason}", rule.pattern)
     }
+}
+
+/// The order in which a server tries wildcard rules for a listing of `a/`, after the exact `a/` and `a`. See
+/// `AllowOperation` in `acl.go` of each server.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum ListOrder {
+    /// Those that match `a/`, then those that match `a`, as OpenBao does.
+    #[default]
+    SlashFirst,
+    /// Those that match `a`, then those that match `a/`, as HashiCorp Vault does.
+    SlashLast,
+    /// Either: a request on which they differ has no verdict.
+    Unknown,
 }
 
 /// The combined rules of a token's policies.
@@ -46,6 +65,7 @@ pub struct Acl<'a> {
     pub(crate) certain: PatternTree<&'a Rule>,
     /// The rules with a template or an expiration, by the paths that they can reach.
     uncertain: PatternTree<&'a Rule>,
+    order: ListOrder,
 }
 
 impl<'a> Acl<'a> {
@@ -59,6 +79,22 @@ impl<'a> Acl<'a> {
             }
         }
         acl
+    }
+
+    /// Like [`Self::new`], but reads a template as a value that no other rule mentions, and ignores expirations.
+    pub fn literal(policies: impl IntoIterator<Item = &'a Policy>) -> Self {
+        let mut acl = Self::default();
+        policies
+            .into_iter()
+            .flat_map(Policy::rules)
+            .for_each(|it| acl.certain.insert(&it.pattern, it));
+        acl
+    }
+
+    /// Sets the server's order of rules for listings.
+    #[must_use]
+    pub fn with_order(self, order: ListOrder) -> Self {
+        Self { order, ..self }
     }
 
     /// Returns representative request paths for a pattern. Every matching path has the verdict of one of them.
@@ -78,6 +114,12 @@ impl<'a> Acl<'a> {
     pub fn verdict(&self, capability: Capability, path: &str) -> Verdict<'a> {
         let rules = self.deciding_rules(capability, path);
         let verdict = combine(&rules, capability);
+        if self.order == ListOrder::Unknown {
+            let others = self.ranked(capability, path, ListOrder::SlashLast);
+            if discriminant(&combine(&others, capability)) != discriminant(&verdict) {
+                return Verdict::Unknown(Doubt::ListOrder(rules[0]));
+            }
+        }
         // Nothing outranks an exact pattern, but an uncertain rule can be united with it.
         let is_exact = rules
             .first()
@@ -106,18 +148,21 @@ impl<'a> Acl<'a> {
     }
 
     /// Returns the unconditional rules of the pattern that takes precedence for a request.
-    ///
-    /// A listing of `a/` tries the exact `a/`, the exact `a`, wildcards on `a/`, then wildcards on `a`. That is the
-    /// order of OpenBao; HashiCorp Vault 1.21 swaps the last two.
     pub(crate) fn deciding_rules(&self, capability: Capability, path: &str) -> Vec<&'a Rule> {
-        let best = |path| {
+        self.ranked(capability, path, self.order)
+    }
+
+    fn ranked(&self, capability: Capability, path: &str, order: ListOrder) -> Vec<&'a Rule> {
+        let best = |path: &str| {
             let mut rules: Vec<&Rule> = self.certain.matching(path).into_iter().copied().collect();
             let winner = rules.iter().map(|rule| &rule.pattern).max_by_key(|it| it.priority())?;
             rules.retain(|rule| rule.pattern == *winner);
-            Some((winner.is_exact(), rules))
+            let is_postponed =
+                order == ListOrder::SlashLast && !winner.is_exact() && path.ends_with('/');
+            Some(((!winner.is_exact(), is_postponed), rules))
         };
         let candidates = spellings(capability, path).filter_map(best);
-        candidates.min_by_key(|(is_exact, _)| !is_exact).map(|(_, rules)| rules).unwrap_or_default()
+        candidates.min_by_key(|(rank, _)| *rank).map(|(_, rules)| rules).unwrap_or_default()
     }
 }
 

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::acl::{combine, request_path};
-use crate::{Acl, Capabilities, Capability, Pattern, Policy, Rule, TooComplex, Verdict, tree};
+use crate::{
+    Acl, Capabilities, Capability, ListOrder, Pattern, Policy, Rule, TooComplex, Verdict, tree,
+};
 
 /// The change on some or all paths of one pattern.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -26,8 +28,9 @@ pub struct Difference {
 pub fn differences<'a>(
     before: &[&'a Policy],
     after: &[&'a Policy],
+    order: ListOrder,
 ) -> Result<BTreeMap<&'a Pattern, Difference>, TooComplex> {
-    let (old, new) = (Side::new(before), Side::new(after));
+    let (old, new) = (Side::new(before, order), Side::new(after, order));
     let patterns = old.effects.keys().chain(new.effects.keys()).copied();
     let changed: BTreeSet<_> =
         patterns.filter(|it| old.effects.get(it) != new.effects.get(it)).collect();
@@ -71,7 +74,6 @@ pub fn differences<'a>(
 }
 
 /// The policies before or after a change.
-#[derive(Default)]
 struct Side<'a> {
     /// All rules, treated as unconditional.
     acl: Acl<'a>,
@@ -80,10 +82,12 @@ struct Side<'a> {
 }
 
 impl<'a> Side<'a> {
-    fn new(policies: &[&'a Policy]) -> Self {
-        let mut side = Self::default();
+    fn new(policies: &[&'a Policy], order: ListOrder) -> Self {
+        let mut side = Self {
+            acl: Acl::literal(policies.iter().copied()).with_order(order),
+            effects: BTreeMap::new(),
+        };
         for rule in policies.iter().flat_map(|policy| policy.rules()) {
-            side.acl.certain.insert(&rule.pattern, rule);
             let effect = side.effects.entry(&rule.pattern).or_default();
             *effect = (effect.0 | rule.capabilities, effect.1 | rule.constrained);
         }

@@ -17,7 +17,8 @@ impl<K: Copy + Ord> GrantIndex<K> {
         for (key, policy) in policies {
             for rule in policy.rules() {
                 let reach = rule.uncertain_reach();
-                for capability in rule.capabilities.iter() {
+                // Every rule can take access away, by outranking another.
+                for capability in (rule.capabilities | Capability::Deny.into()).iter() {
                     trees
                         .entry(capability)
                         .or_default()
@@ -37,8 +38,29 @@ impl<K: Copy + Ord> GrantIndex<K> {
         capability: Capability,
         scope: &Pattern,
     ) -> Result<BTreeSet<K>, TooComplex> {
+        self.find(capability, capability, scope)
+    }
+
+    /// Returns the policies that may decide a request on some path of a pattern, either way.
+    ///
+    /// # Errors
+    /// Fails if the policies are too complex to evaluate.
+    pub fn affecting(
+        &self,
+        capability: Capability,
+        scope: &Pattern,
+    ) -> Result<BTreeSet<K>, TooComplex> {
+        self.find(Capability::Deny, capability, scope)
+    }
+
+    fn find(
+        &self,
+        index: Capability,
+        capability: Capability,
+        scope: &Pattern,
+    ) -> Result<BTreeSet<K>, TooComplex> {
         let mut keys = BTreeSet::new();
-        let Some(tree) = self.0.get(&capability) else { return Ok(keys) };
+        let Some(tree) = self.0.get(&index) else { return Ok(keys) };
         for path in tree::samples(&[tree], scope)? {
             let path = request_path(capability, path);
             keys.extend(spellings(capability, &path).flat_map(|path| tree.matching(path)));

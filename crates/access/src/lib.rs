@@ -17,7 +17,7 @@ mod policy;
 mod tests;
 mod tree;
 
-pub use acl::{Acl, Doubt, Verdict};
+pub use acl::{Acl, Doubt, ListOrder, Verdict};
 pub use capability::{Capabilities, Capability};
 pub use difference::{Difference, differences};
 pub use grants::GrantIndex;

@@ -127,7 +127,7 @@ proptest! {
     #[test]
     fn differences_report_exactly_what_changes(kept in policies(), old in policies(), new in policies(), is_listing: bool) {
         let capability = if is_listing { List } else { Read };
-        let found = differences(&[&kept, &old], &[&kept, &new]).unwrap();
+        let found = differences(&[&kept, &old], &[&kept, &new], crate::ListOrder::SlashFirst).unwrap();
         let (before, after) = (Acl::new([&kept, &old]), Acl::new([&kept, &new]));
         let outcome = |path: &String| [&before, &after].map(|acl| allows(acl, capability, path).unwrap());
         let outcomes: BTreeSet<_> = requests(capability, "*").iter().map(outcome).collect();

@@ -49,6 +49,7 @@ use vaultyard_runtime::failure::failed;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::settings::ServerApi;
+use vaultyard_settings::access::Directory;
 use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings, SettingsError};
 use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::{Api, Reference};
@@ -184,6 +185,10 @@ impl ClusterAdmin for Kubernetes {
 
     async fn read_settings(&self) -> Result<Inventory> {
         self.with_api(async |api| vaultyard_settings::inventory(api).await).await
+    }
+
+    async fn read_access(&self) -> Result<Directory> {
+        self.with_api(async |api| Directory::read(api).await).await
     }
 
     async fn authorize(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {

@@ -39,6 +39,7 @@ use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
+use vaultyard_settings::access::Directory;
 use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings};
 use vaultyard_vault::verification::replay::Replayed;
 
@@ -138,6 +139,9 @@ pub trait ClusterAdmin {
 
     /// Returns all settings that the cluster has.
     async fn read_settings(&self) -> Result<Inventory>;
+
+    /// Reads the policies and all principals of the cluster.
+    async fn read_access(&self) -> Result<Directory>;
 
     /// Returns whether this document requires a full restart, which [`apply`](Self::apply) refuses.
     fn needs_restart(&self, _: &Document) -> bool {

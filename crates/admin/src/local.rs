@@ -36,6 +36,7 @@ use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::settings::ServerApi;
 use vaultyard_runtime::snapshots::listed;
 use vaultyard_runtime::system::read_text;
+use vaultyard_settings::access::Directory;
 use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings, SettingsError};
 use vaultyard_vault::verification::replay::Replayed;
 
@@ -188,6 +189,10 @@ impl ClusterAdmin for Local {
 
     async fn read_settings(&self) -> Result<Inventory> {
         self.with_api(async |api| vaultyard_settings::inventory(api).await).await
+    }
+
+    async fn read_access(&self) -> Result<Directory> {
+        self.with_api(async |api| Directory::read(api).await).await
     }
 
     async fn authorize(&self, _: &ApplyRequest, _: &Progress) -> Result<()> {

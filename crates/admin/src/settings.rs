@@ -26,6 +26,7 @@ pub(crate) async fn with_login<T>(
         SettingsError::Incomplete(error) => {
             failed(error).hint("correct these items and try again; the others were applied")
         }
+        SettingsError::Locked | SettingsError::Stale(_) => Failure::text(Kind::Refused, error),
         // The message already includes its cause.
         error => Failure::text(Kind::Failed, error),
     })

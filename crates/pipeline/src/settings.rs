@@ -26,6 +26,12 @@ impl Cluster<'_> {
     /// Describes how the cluster differs from the release's settings.
     pub(crate) async fn settings_drift(&self) -> Result<Option<String>, Failure> {
         let Some((plan, _)) = self.plan_settings(RETURN).await? else { return Ok(None) };
+        if !plan.has_changes() {
+            plan.summary
+                .warnings
+                .iter()
+                .for_each(|it| self.progress.warn(format!("warning: {it}")));
+        }
         let changes = &plan.summary.changes;
         let paths: Vec<_> = changes.iter().take(MAX_NAMED).map(|it| it.path.as_str()).collect();
         let more = match changes.len() - paths.len() {

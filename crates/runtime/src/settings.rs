@@ -11,6 +11,7 @@ use vaultyard_model::cluster::SettingsSpec;
 use vaultyard_model::port::server::CallError;
 use vaultyard_settings::api::{Api, Operation};
 use vaultyard_settings::document::{self, Loaded, MAX_FILE_SIZE};
+use vaultyard_settings::{Diagnostic, Origin};
 use vaultyard_vault::Client;
 use zeroize::Zeroizing;
 
@@ -59,14 +60,29 @@ pub fn load(spec: &SettingsSpec, directory: &Path) -> Result<Option<Loaded>, Fai
     if spec.files.is_empty() {
         return Ok(None);
     }
-    let mut files = Vec::new();
+    let (mut files, mut nested) = (Vec::new(), Vec::new());
     for path in spec.files.iter().map(|it| directory.join(it)) {
+        let entries = path.read_dir().into_iter().flatten().flatten().map(|it| it.path());
+        nested.extend(entries.filter(|it| !is_hidden(it)).flat_map(|it| files_in(&it)).flatten());
         files.extend(if path.is_dir() { files_in(&path)? } else { vec![path] });
     }
     let overlay = spec.overlay.as_ref().map(|it| directory.join(it));
     files.retain(|file| Some(file) != overlay.as_ref());
     let read = |path: &Path| read_at_most(path, MAX_FILE_SIZE + 1);
-    document::load(&files, overlay.as_deref(), &read).map(Some).map_err(bad_input)
+    let mut loaded = document::load(&files, overlay.as_deref(), &read).map_err(bad_input)?;
+    let is_settings = |file: &Path| {
+        read(file).is_ok_and(|it| String::from_utf8_lossy(&it).contains(document::KIND))
+    };
+    for file in nested.iter().filter(|it| !loaded.files.contains(it) && is_settings(it)) {
+        let message =
+            format!("{} is ignored, because subdirectories are not searched", file.display());
+        loaded.warnings.push(Diagnostic::new(&Origin::default(), message));
+    }
+    Ok(Some(loaded))
+}
+
+fn is_hidden(file: &Path) -> bool {
+    file.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"."))
 }
 
 /// Returns the YAML and JSON files of a directory. Finding none is an error, because empty settings delete items.
@@ -77,8 +93,6 @@ fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Failure> {
     let entries =
         std::fs::read_dir(directory).and_then(|all| all.map(|it| Ok(it?.path())).collect());
     let mut files: Vec<PathBuf> = entries.map_err(|error| cannot(error.to_string()))?;
-    let is_hidden =
-        |file: &Path| file.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"."));
     let is_document = |file: &Path| {
         file.extension().is_some_and(|it| {
             ["yaml", "yml", "json"].iter().any(|known| it.eq_ignore_ascii_case(known))

@@ -1,7 +1,7 @@
 //! Classifies items by whether they hold data, which fields are immutable, and when they are written.
 
 use crate::mounts::Mounts;
-use crate::{Item, Kind};
+use crate::{Item, Kind, identity};
 
 /// The behaviour of a path that its schema does not describe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,6 +26,10 @@ pub(crate) enum Class {
     Data,
     /// A quota, which can throttle the apply itself.
     Quota,
+    /// An entity alias.
+    Alias,
+    /// An MFA method, whose ID the enrolments of all users depend on.
+    MfaMethod,
 }
 
 impl Class {
@@ -35,6 +39,8 @@ impl Class {
         let segments: Vec<_> = rest.split('/').collect();
         match (mount.backend.as_str(), segments.as_slice()) {
             ("engine/kv", _) | ("engine/kv-v2", ["data" | "metadata", ..]) => Self::Data,
+            _ if identity::alias_parts(&item.address.path).is_some() => Self::Alias,
+            _ if identity::method_parts(&item.address.path).is_some() => Self::MfaMethod,
             ("engine/transit", ["keys", _]) => Self::TransitKey,
             ("engine/ssh", ["config", "ca"]) | ("engine/totp", ["keys", _]) => Self::Generated,
             ("engine/identity", ["oidc", "key" | "client", _]) => Self::Credential,
@@ -56,9 +62,9 @@ impl Class {
 
     /// Returns whether deleting the item loses something that applying the document again cannot restore.
     pub(crate) fn holds_data(self, kind: Kind) -> bool {
-        use Class::{Connection, Credential, Data, Generated, TransitKey};
+        use Class::{Connection, Credential, Data, Generated, MfaMethod, TransitKey};
         matches!(kind, Kind::Namespace | Kind::AuthMethod | Kind::Engine | Kind::Issuer)
-            || matches!(self, Generated | TransitKey | Credential | Connection | Data)
+            || matches!(self, Generated | TransitKey | Credential | Connection | Data | MfaMethod)
     }
 
     /// Returns whether the server refuses or ignores a change of this field.
@@ -88,11 +94,39 @@ impl Class {
             (Kind::Group | Kind::GroupAlias, _) => Stage::Groups,
             (Kind::Issuer, _) => Stage::Issuers,
             (Kind::Once, _) => Stage::Actions,
-            (_, Self::Configuration | Self::Connection) => Stage::Configuration,
+            (_, Self::Configuration | Self::Connection | Self::MfaMethod) => Stage::Configuration,
             (_, Self::Dependent) => Stage::Dependents,
             (_, Self::Quota) => Stage::Quotas,
             _ => Stage::Items,
         }
+    }
+}
+
+/// Returns whether a write is known to keep the fields that it omits. Any other may replace the whole object.
+pub(crate) fn merges(item: &Item, mounts: &Mounts) -> bool {
+    let Some((_, mount, rest)) = mounts.find(&item.address).filter(|_| item.kind == Kind::Path)
+    else {
+        return !matches!(item.kind, Kind::Namespace | Kind::GroupAlias | Kind::Policy);
+    };
+    match (mount.backend.as_str(), rest.split('/').next().unwrap_or_default()) {
+        (
+            "auth/approle" | "auth/userpass" | "auth/token" | "auth/aws" | "auth/azure"
+            | "auth/gcp",
+            _,
+        )
+        | ("engine/database" | "engine/transit" | "engine/kubernetes" | "engine/gcp", _)
+        | (
+            "auth/ldap" | "auth/okta" | "auth/radius" | "auth/github" | "engine/azure"
+            | "engine/ldap",
+            "config",
+        )
+        | ("auth/kubernetes", "role")
+        | ("auth/cert", "certs")
+        | ("engine/kv-v2", "config" | "metadata")
+        | ("engine/identity", "entity" | "oidc")
+        | ("engine/system", "auth") => true,
+        ("engine/pki", first) => first != "roles",
+        _ => false,
     }
 }
 

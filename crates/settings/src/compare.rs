@@ -39,6 +39,11 @@ pub(crate) fn satisfies(declared: &Value, live: &Value) -> bool {
     }
 }
 
+/// Returns the other name of a token field. `policies` and `token_policies`, for example, are one setting.
+pub(crate) fn twin(name: &str) -> String {
+    name.strip_prefix("token_").map_or_else(|| format!("token_{name}"), str::to_owned)
+}
+
 /// Returns whether a value is null, or an empty string, list or map.
 pub(crate) fn is_empty(value: &Value) -> bool {
     match value {

@@ -6,11 +6,13 @@
 
 mod access;
 mod blocks;
+mod entities;
 mod expand;
 pub(crate) mod files;
 mod groups;
 pub(crate) mod items;
 pub(crate) mod mounts;
+mod moves;
 pub(crate) mod node;
 mod overlay;
 mod policies;

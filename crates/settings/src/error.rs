@@ -33,6 +33,16 @@ pub enum SettingsError {
     /// The settings were applied, but the server does not grant access as the tests require.
     #[error("the settings were applied, but the server contradicts the access tests: {0}")]
     Contradicted(Diagnostics),
+    /// Another apply holds the lock, or has taken it over.
+    #[error(
+        "cannot apply the settings: another apply is in progress; try again when it has finished"
+    )]
+    Locked,
+    /// The plan is out of date.
+    #[error(
+        "cannot apply the settings: {0} has changed since the plan was created; run the command again"
+    )]
+    Stale(String),
     /// Some items have failed. The others were applied.
     #[error(transparent)]
     Incomplete(Incomplete),

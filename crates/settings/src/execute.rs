@@ -4,19 +4,24 @@ mod issuer;
 mod order;
 mod record;
 mod request;
+mod run;
 mod write;
 
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use self::write::{Failure, Writer};
-use crate::api::{Api, concurrently};
-use crate::drift::{Marker, reader};
+use self::run::Run;
+use crate::access::{self, Directory};
+use crate::api::Api;
+use crate::drift::reader;
 use crate::error::Incomplete;
-use crate::plan::{Step, StepKind, parents};
-use crate::receipt::Receipt;
-use crate::{Address, Kind, Plan, Secrets, SettingsError, access};
+use crate::lock::Locked;
+use crate::marker::Marker;
+use crate::observe::Live;
+use crate::plan::{Work, plan_with};
+use crate::receipt::Store;
+use crate::{Address, Diagnostics, Plan, Secrets, SettingsError};
 
 /// The result of an apply.
 #[derive(Debug, Default)]
@@ -34,28 +39,54 @@ pub struct Outcome {
 /// to resume.
 pub async fn apply(
     api: &dyn Api,
-    mut plan: Plan,
+    plan: Plan,
     secrets: &Secrets,
     now: Timestamp,
 ) -> Result<Outcome, SettingsError> {
-    if plan.is_empty() {
+    let Some(Work { settings, options, schemas, .. }) = plan.work else {
         return Ok(Outcome::default());
-    }
-    plan.store.create(api).await?;
-    Marker::new(plan.drift, now, true).write(api).await?;
-    let batches = order::batches(std::mem::take(&mut plan.steps));
-    // Claim new items first, so that they are ours even if this process dies right after a write.
-    for Step { item, .. } in batches.iter().flatten().filter(|it| it.is_first_write()) {
-        if item.kind != Kind::Once {
-            plan.store.put(Receipt::pending(item, None));
+    };
+    let api = &Locked::acquire(api).await?;
+    // Unoptimised builds copy nested futures on the stack, so the large ones are boxed.
+    Box::pin(api.hold(async {
+        // The cluster may have changed while the plan waited for its confirmation, or for the lock.
+        let current =
+            Box::pin(plan_with(api, Store::load(api).await?, schemas, &settings, secrets, options))
+                .await?;
+        if let Some(path) = current.summary.first_beyond(&plan.summary) {
+            return Err(SettingsError::Stale(path.to_owned()));
         }
+        let Some(work) = current.work else { return Ok(Outcome::default()) };
+        Box::pin(execute(api, work, secrets, now)).await
+    }))
+    .await
+}
+
+pub(crate) async fn execute(
+    api: &Locked<'_>,
+    mut plan: Work,
+    secrets: &Secrets,
+    now: Timestamp,
+) -> Result<Outcome, SettingsError> {
+    let mut marker =
+        Marker::applying(plan.settings.drift, now, plan.is_unconfirmed || plan.tested.is_some());
+    plan.store.create(api).await?;
+    marker.write(api).await?;
+    for step in &plan.moves {
+        step.execute(api).await.map_err(SettingsError::writing(&step.from))?;
     }
+    let outcome = Outcome {
+        changed: plan.moves.iter().filter(|it| it.is_rename()).count(),
+        warnings: Vec::new(),
+    };
+    let batches = order::batches(std::mem::take(&mut plan.steps));
+    batches.iter().flatten().for_each(|step| record::claim(&mut plan, step, secrets));
     plan.store.save(api).await?;
 
-    let mut run = Run { api, secrets, plan, outcome: Outcome::default(), failed: BTreeMap::new() };
+    let mut run = Run { api, secrets, plan, outcome, failed: BTreeMap::new() };
     let mut refused = Vec::new();
     for batch in batches {
-        refused.extend(run.batch(batch).await?);
+        refused.extend(Box::pin(run.batch(batch)).await?);
     }
     // The order within an unknown plugin is not known, so what was refused gets a second attempt.
     if run.outcome.changed > 0 {
@@ -63,13 +94,14 @@ pub async fn apply(
             run.failed.remove(&step.item.address);
         }
         for batch in order::batches(refused) {
-            run.batch(batch).await?;
+            Box::pin(run.batch(batch)).await?;
         }
     }
     let Run { mut plan, outcome, failed, .. } = run;
     plan.store.compact(api).await?;
     reader::update(api, &plan.store, &plan.live.mounts).await?;
-    Marker::new(plan.drift, now, false).write(api).await?;
+    marker.applying_since = None;
+    marker.write(api).await?;
     if !failed.is_empty() {
         let failures =
             failed.iter().map(|(address, why)| secrets.redact(&format!("{address}: {why}")));
@@ -78,111 +110,19 @@ pub async fn apply(
             failures: failures.collect(),
         }));
     }
-    if let Some(settings) = &plan.tested {
+    if let Some(expected) = &plan.tested {
         let path = Address::new("", "sys/capabilities");
-        let contradictions =
-            access::confirm(api, settings).await.map_err(SettingsError::reading(&path))?;
-        crate::Diagnostics::check(contradictions).map_err(SettingsError::Contradicted)?;
+        let mut errors = access::confirm(api, expected, &plan.settings)
+            .await
+            .map_err(SettingsError::reading(&path))?;
+        // The server can ignore a write. A rehearsal omits some on purpose.
+        if !plan.options.rehearsal {
+            let mut actual = Directory::read_rest(api, &Live::default(), &mut plan.schemas).await?;
+            actual.declare(&plan.settings);
+            errors.extend(access::test(&actual, &plan.settings).errors);
+        }
+        Diagnostics::check(errors).map_err(SettingsError::Contradicted)?;
+        Marker { is_unconfirmed: false, ..marker }.write(api).await?;
     }
     Ok(outcome)
-}
-
-/// An apply in progress.
-struct Run<'a> {
-    api: &'a dyn Api,
-    secrets: &'a Secrets,
-    plan: Plan,
-    outcome: Outcome,
-    /// The reason for each item that has failed.
-    failed: BTreeMap<Address, String>,
-}
-
-impl Run<'_> {
-    /// Executes independent steps, and returns those that may succeed later.
-    async fn batch(&mut self, steps: Vec<Step>) -> Result<Vec<Step>, SettingsError> {
-        let items: Vec<_> = steps.iter().map(|step| &step.item).collect();
-        self.plan.schemas.fetch(self.api, &self.plan.live.mounts, &items).await?;
-        let (mut ready, mut refused) = (Vec::new(), Vec::new());
-        for step in steps {
-            match self.obstacle(&step) {
-                Some(reason) => {
-                    self.failed.insert(step.item.address.clone(), reason);
-                    refused.push(step);
-                }
-                None => ready.push(step),
-            }
-        }
-        // A one-time action is recorded before it runs: it is better missed than repeated.
-        for Step { item, .. } in
-            ready.iter().filter(|it| it.is_first_write() && it.item.kind == Kind::Once)
-        {
-            let mount = self.plan.live.mounts.accessor_of(&item.address);
-            self.plan.store.put(Receipt::pending(item, mount));
-        }
-        self.plan.store.save(self.api).await?;
-
-        let writer = Writer { api: self.api, plan: &self.plan, secrets: self.secrets };
-        let results = concurrently(ready.iter().map(|step| writer.execute(step)).collect()).await;
-        let (mut written, mut unavailable) = (Vec::new(), None);
-        for (step, result) in ready.into_iter().zip(results) {
-            let address = step.item.address.clone();
-            // An issuer takes several requests, of which some may have succeeded.
-            let is_unwritten = step.item.kind != Kind::Issuer
-                && result.as_ref().is_err_and(Failure::had_no_effect);
-            if is_unwritten && step.is_first_write() {
-                self.plan.store.forget(&address);
-            }
-            match result {
-                Ok(warnings) => {
-                    self.outcome.warnings.extend(
-                        warnings.iter().map(|it| self.secrets.redact(&format!("{address}: {it}"))),
-                    );
-                    self.outcome.changed +=
-                        usize::from(!matches!(step.operation, StepKind::Record | StepKind::Forget));
-                    written.push(step);
-                }
-                Err(Failure::Rehearsal) => self.outcome.warnings.push(format!(
-                    "{address} is not rehearsed, because it contacts an external system"
-                )),
-                Err(Failure::Unavailable(error)) => {
-                    unavailable = Some(SettingsError::writing(&address)(error))
-                }
-                Err(failure) => {
-                    self.failed.insert(address, failure.to_string());
-                    refused.extend((step.item.kind != Kind::Once).then_some(step));
-                }
-            }
-        }
-        if let Some(error) = unavailable {
-            return Err(error);
-        }
-        self.record(&written).await?;
-        Ok(refused)
-    }
-
-    /// Returns why a step is not attempted.
-    fn obstacle(&self, step: &Step) -> Option<String> {
-        let (Step { item, operation, .. }, Plan { live, schemas, .. }) = (step, &self.plan);
-        if !matches!(operation, StepKind::Create | StepKind::Update) {
-            return None;
-        }
-        if step.is_lost && step.class.holds_data(item.kind) && self.plan.options.rollback {
-            return Some("was deleted outside Vaultyard with its data; restore a snapshot, or create it again with `vaultyard settings apply`".to_owned());
-        }
-        let mount = |address| live.mounts.find(address).map(|(path, ..)| path);
-        let parent =
-            parents(item, &live.mounts).into_iter().find(|it| self.failed.contains_key(it));
-        // An action such as `rotate-root` depends on the configuration of its mount.
-        let sibling = || {
-            self.failed
-                .keys()
-                .find(|it| item.kind == Kind::Once && mount(it) == mount(&item.address))
-                .cloned()
-        };
-        match parent.or_else(sibling) {
-            Some(cause) => Some(format!("not attempted, because {cause} failed")),
-            // The plan had only a built-in schema, or none, if the mount is new.
-            None => schemas.validate(item, &live.mounts).first().map(ToString::to_string),
-        }
-    }
 }

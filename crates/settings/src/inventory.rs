@@ -1,28 +1,27 @@
 //! Reads all settings of a cluster, whether Vaultyard manages them or not.
 
 mod fields;
-
-use std::collections::BTreeSet;
+mod omissions;
 
 use vaultyard_model::port::server::CallError;
 
 use self::fields::{as_declared, declarable, token_tuning};
-use crate::access::named_policies;
 use crate::api::{Api, concurrently};
-use crate::drift::Marker;
 use crate::lint::paths::is_reserved;
+use crate::marker::Marker;
 use crate::mounts::Mount;
-use crate::observe::Live;
+use crate::observe::{Live, details};
 use crate::receipt::Store;
 use crate::schema::Schemas;
-use crate::{Address, Fields, Item, Kind, Settings, SettingsError};
+use crate::{Address, Fields, Item, Kind, Settings, SettingsError, identity};
 
 /// The paths of the system and identity backends that hold settings.
 const CORE: &str = "config/cors policies/password/{} quotas/config quotas/rate-limit/{} entity/name/{} oidc/assignment/{} \
-    oidc/client/{} oidc/config oidc/key/{} oidc/provider/{} oidc/role/{} oidc/scope/{}";
+    oidc/client/{} oidc/config oidc/key/{} oidc/provider/{} oidc/role/{} oidc/scope/{} \
+    mfa/login-enforcement/{}";
 /// The paths of other backends that can be read and written, but hold keys or state.
 const NOT_SETTINGS: &str = "issuer/{} key/{} code/{} data/{} metadata/{} {} config/issuers config/keys config/ca crls/{} \
-    creds/{} sts/{} token/{} map/{}/{}";
+    creds/{} sts/{} token/{}";
 
 /// A mount that Vault 2 creates in every namespace. Other servers let users choose its path.
 const AGENT_REGISTRY: &str = "engine/agent_registry";
@@ -33,23 +32,6 @@ pub struct Inventory {
     pub settings: Settings,
     /// Warnings about omitted items and fields.
     pub warnings: Vec<String>,
-    /// The policies that exist, including those that `settings` omits.
-    policies: BTreeSet<Address>,
-}
-
-impl Inventory {
-    /// Returns the settings for questions about access. A policy that is named but does not exist grants nothing.
-    pub fn for_access(self) -> Settings {
-        let Self { mut settings, policies, .. } = self;
-        let missing = named_policies(&settings)
-            .into_iter()
-            .filter(|it| !policies.contains(it) && !is_reserved(it));
-        let empty = |address| {
-            Item::new(address, Kind::Policy, Fields::from([("policy".to_owned(), "".into())]))
-        };
-        settings.items.extend(missing.map(empty));
-        settings
-    }
 }
 
 /// Reads every policy, group and mount, and the paths below them that the server's schemas describe as settings.
@@ -65,8 +47,6 @@ pub async fn inventory(api: &dyn Api) -> Result<Inventory, SettingsError> {
         namespaces.extend(children.map(|it| it.address.sibling(it.name()).to_string()));
         items.extend(found.into_iter().filter(|it| !is_reserved(&it.address)));
     }
-    let policies =
-        items.iter().filter(|it| it.kind == Kind::Policy).map(|it| it.address.clone()).collect();
     let store = Store::load(api).await?;
     let managed = store.receipts.values().filter(|it| !it.pending);
     items.retain(|item| store.receipts.get(&item.address).is_none_or(|it| it.pending));
@@ -78,26 +58,20 @@ pub async fn inventory(api: &dyn Api) -> Result<Inventory, SettingsError> {
         let fields = declarable(item, &live, &schemas, &mut warnings);
         fields.map(|fields| item.fields = fields).is_some()
     });
-    for (path, mount) in &live.mounts.0 {
-        let lost = match mount.backend.as_str() {
-            "engine/pki" | "engine/ssh" | "engine/totp" => "CAs and keys",
-            "engine/transit" => "key versions",
-            "auth/approle" => "role IDs and secret IDs",
-            "auth/token" => {
-                let tuning = token_tuning(path, &mount.fields);
-                items.extend(tuning.filter(|it| !store.receipts.contains_key(&it.address)));
-                continue;
-            }
-            _ => continue,
-        };
-        warnings.push(format!(
-            "the {lost} of {path} are not exported; another cluster would generate new ones"
-        ));
+    let entities = items.iter().chain(managed.clone().map(|it| &it.item));
+    let aliases: Vec<_> = entities.flat_map(|it| fields::aliases(it, &live)).collect();
+    items.extend(aliases.into_iter().filter(|it| !store.receipts.contains_key(&it.address)));
+    for (path, mount) in live.mounts.0.iter().filter(|it| it.1.backend == "auth/token") {
+        items.extend(
+            token_tuning(path, &mount.fields)
+                .filter(|it| !store.receipts.contains_key(&it.address)),
+        );
     }
     items.extend(managed.filter_map(|receipt| as_declared(receipt, &live, &store)));
     items.sort_by(|a, b| a.address.cmp(&b.address));
+    warnings.extend(omissions::list(&items, &live, &schemas));
     let drift = Marker::read(api).await?.map(|marker| marker.mode).unwrap_or_default();
-    Ok(Inventory { settings: Settings { drift, items, ..Settings::default() }, warnings, policies })
+    Ok(Inventory { settings: Settings { drift, items, ..Settings::default() }, warnings })
 }
 
 /// Returns the items of one namespace that may exist, without their fields.
@@ -141,6 +115,25 @@ async fn discover(
                 None => items.push(item(Kind::Path, &format!("{}/{template}", path.path))),
             }
         }
+    }
+    for kind in identity::METHOD_TYPES {
+        let list = Address::new(namespace, format!("{}{kind}", identity::METHODS));
+        for (id, method) in details(api, &list).await.map_err(SettingsError::reading(&list))? {
+            // A namespace also lists the methods of its parents.
+            if method["namespace_path"].as_str().is_some_and(|it| it.trim_matches('/') != namespace)
+            {
+                continue;
+            }
+            let name = method["name"].as_str().filter(|it| !it.is_empty()).unwrap_or(&id);
+            items.push(item(Kind::Path, &format!("{}/{name}", list.path)));
+        }
+    }
+    if namespace.is_empty() {
+        let list = Address::new("", "sys/config/auditing/request-headers");
+        let data =
+            api.read(&list).await.map_err(SettingsError::reading(&list))?.unwrap_or_default();
+        let headers = data["headers"].as_object().into_iter().flatten();
+        items.extend(headers.map(|(name, _)| item(Kind::Path, &format!("{}/{name}", list.path))));
     }
     let keys = concurrently(lists.iter().map(|it| api.list(&it.address)).collect()).await;
     for (list, keys) in lists.iter().zip(keys) {

@@ -20,10 +20,14 @@ pub mod drift;
 mod error;
 mod execute;
 pub mod export;
+mod identity;
 mod inventory;
 mod lint;
+mod lock;
+mod marker;
 mod model;
 mod mounts;
+mod moves;
 mod observe;
 mod plan;
 mod receipt;
@@ -38,7 +42,10 @@ pub use diagnostic::{Diagnostic, Diagnostics, Origin};
 pub use error::{Incomplete, SettingsError};
 pub use execute::{Outcome, apply};
 pub use inventory::{Inventory, inventory};
-pub use model::{AccessTest, Address, DriftMode, Expectation, Fields, Item, Kind, Settings};
+pub use model::{
+    AccessTest, Address, DriftMode, Expectation, Fields, Item, Kind, Move, Settings,
+    UndeclaredAccess,
+};
 pub use plan::{Options, Plan, check, plan, preview};
 pub use secrets::Secrets;
 pub use summary::{Action, Change, FieldChange, Summary};

@@ -3,6 +3,7 @@
 mod inventory;
 pub(crate) mod paths;
 mod policies;
+mod quotas;
 mod references;
 pub(crate) mod secrets;
 
@@ -26,12 +27,23 @@ pub(crate) struct Exemptions {
     pub(crate) unchecked: BTreeSet<Address>,
 }
 
+impl Settings {
+    /// Returns the objects that are managed elsewhere. In a valid document, so is whatever it refers to but does not
+    /// declare.
+    pub(crate) fn external(&self) -> BTreeSet<Address> {
+        let inventory = Inventory::new(&self.items, &self.unmanaged);
+        let referenced = self.items.iter().flat_map(|item| dangling(item, &inventory));
+        referenced.map(|it| it.address).chain(self.unmanaged.iter().cloned()).collect()
+    }
+}
+
 pub(crate) fn check(settings: &Settings, exemptions: &Exemptions, report: &mut Report) {
     let inventory = Inventory::new(&settings.items, &exemptions.external);
     for item in &settings.items {
         if paths::check(item, &inventory, report) {
             references::check(item, &inventory, report);
         }
+        quotas::check(item, report);
         secrets::check(item, report);
     }
     for policy in settings.items.iter().filter(|item| item.kind == Kind::Policy) {

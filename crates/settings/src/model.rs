@@ -26,6 +26,48 @@ pub struct Settings {
     pub tests: Vec<AccessTest>,
     /// The undeclared items that may be deleted although they hold data.
     pub remove: BTreeSet<Address>,
+    // A release has the digest of this JSON, so the remaining fields are omitted where a document does not use them.
+    /// The objects in `external` that no item refers to. The references themselves imply the others.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unmanaged: BTreeSet<Address>,
+    /// The items that had another address.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub moved: BTreeSet<Move>,
+    /// The result of an `only` test that an undeclared principal contradicts.
+    #[serde(rename = "undeclaredAccess", skip_serializing_if = "UndeclaredAccess::is_default")]
+    pub undeclared_access: UndeclaredAccess,
+}
+
+impl Settings {
+    pub(crate) fn item(&self, address: &Address) -> Option<&Item> {
+        self.items.binary_search_by(|it| it.address.cmp(address)).ok().map(|it| &self.items[it])
+    }
+}
+
+/// A change of an item's address.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Move {
+    /// The former address.
+    pub from: Address,
+    /// The declared address.
+    pub to: Address,
+}
+
+/// The handling of undeclared principals that have the access of an `only` test.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum UndeclaredAccess {
+    /// The test passes with a warning.
+    #[default]
+    Warn,
+    /// The test fails.
+    Fail,
+}
+
+impl UndeclaredAccess {
+    pub(crate) fn is_default(&self) -> bool {
+        *self == Self::Warn
+    }
 }
 
 /// The handling of changes made outside Vaultyard.
@@ -135,6 +177,11 @@ impl Item {
     /// Creates an item that is not declared in a file.
     pub fn new(address: Address, kind: Kind, fields: Fields) -> Self {
         Self { address, kind, fields, origin: Origin::default(), field_origins: BTreeMap::new() }
+    }
+
+    /// Creates a plain path without fields.
+    pub(crate) fn at(address: Address) -> Self {
+        Self::new(address, Kind::Path, Fields::new())
     }
 
     /// Returns the path without the [prefix](Kind::prefix) of its kind.

@@ -58,7 +58,30 @@ impl Mounts {
         }
     }
 
-    fn insert(&mut self, path: Address, fields: Fields, accessor: Option<String>) {
+    /// Applies a mount's declaration, which can create it or upgrade it to KV version 2.
+    pub(crate) fn redeclare(&mut self, item: &Item) {
+        let Some(path) = item.mount_path() else { return };
+        let (mut fields, accessor) =
+            self.0.remove(&path).map(|it| (it.fields, it.accessor)).unwrap_or_default();
+        fields.extend(flatten(item.kind, &item.fields));
+        self.insert(path, fields, accessor);
+    }
+
+    /// Returns the mounts of one namespace.
+    pub(crate) fn of(&self, namespace: &str) -> impl Iterator<Item = (&Address, &Mount)> {
+        self.0
+            .range(Address::new(namespace, "")..)
+            .take_while(move |it| it.0.namespace == namespace)
+    }
+
+    /// Returns the path of the auth method that has this accessor.
+    pub(crate) fn with_accessor(&self, namespace: &str, accessor: &str) -> Option<&Address> {
+        let mut methods =
+            self.0.range(Address::new(namespace, "auth/")..Address::new(namespace, "auth0"));
+        methods.find(|it| it.1.accessor.as_deref() == Some(accessor)).map(|it| it.0)
+    }
+
+    pub(crate) fn insert(&mut self, path: Address, fields: Fields, accessor: Option<String>) {
         let section = if path.path.starts_with("auth/") { "auth" } else { "engine" };
         let text = |name: &str| fields.get(name).and_then(Value::as_str).unwrap_or_default();
         let kind = match text("type").trim_start_matches("ns_") {
@@ -83,6 +106,24 @@ impl Mounts {
     pub(crate) fn accessor_of(&self, address: &Address) -> Option<&str> {
         self.find(address)?.1.accessor.as_deref()
     }
+}
+
+/// Converts a returned field to the form that the server accepts.
+pub(crate) fn writable(name: &str, value: &Value) -> Value {
+    // A keyword connection string is returned with the escapes of a URL.
+    if let Some(text) = value.as_str().filter(|it| name == "connection_url" && !it.contains("://"))
+    {
+        return percent_encoding::percent_decode_str(text).decode_utf8_lossy().into();
+    }
+    // The server puts ten standard CORS headers before those of every write (`StdAllowedHeaders`).
+    if name == "allowed_headers" && value[0] == "Content-Type" {
+        return value.as_array().into_iter().flatten().skip(10).cloned().collect();
+    }
+    let Some(lockout) = value.as_object().filter(|_| name == "config.user_lockout_config") else {
+        return value.clone();
+    };
+    let convert = |it: &Value| if it.is_number() { it.to_string().into() } else { it.clone() };
+    lockout.iter().map(|(name, it)| (name.trim_start_matches("user_"), convert(it))).collect()
 }
 
 const UNSET_TUNING: [&str; 6] = [

@@ -1,23 +1,33 @@
 //! Compares settings with a cluster, using reads only.
 
+mod change;
 mod decide;
 mod describe;
+mod ending;
+mod payload;
+mod preview;
 mod prune;
 mod refuse;
+mod step;
+pub(crate) mod undeclared;
 
 use std::collections::BTreeSet;
 
+use crate::access::{self, Directory, Findings};
 use crate::api::Api;
-use crate::class::Class;
-use crate::drift::{Marker, reader};
+use crate::drift::reader;
+use crate::marker::Marker;
 use crate::mounts::Mounts;
+use crate::moves::{self, AfterMoves};
 use crate::observe::Live;
 use crate::receipt::Store;
 use crate::schema::Schemas;
-use crate::{Diagnostics, DriftMode, Item, Secrets, Settings, SettingsError, Summary, access};
+use crate::{Diagnostic, Diagnostics, Item, Move, Secrets, Settings, SettingsError, Summary};
+use decide::State;
 
-pub use describe::preview;
+pub use preview::preview;
 pub(crate) use prune::parents;
+pub(crate) use step::{Ending, Payload, Step, StepKind};
 
 /// The options for applying settings.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -28,18 +38,24 @@ pub struct Options {
     pub rollback: bool,
 }
 
-/// The changes needed to apply settings, and the state from which they were derived.
+/// The changes needed to apply settings.
 pub struct Plan {
     /// The plan's summary, for display and for `--output json`.
     pub summary: Summary,
-    pub(crate) steps: Vec<Step>,
-    /// The settings, if they have access tests that the server should confirm.
-    pub(crate) tested: Option<Settings>,
-    pub(crate) drift: DriftMode,
+    /// `None` if there is nothing to write, not even a receipt.
+    pub(crate) work: Option<Work>,
+}
+
+/// The steps of a plan, and the state from which they were derived.
+pub(crate) struct Work {
+    pub(crate) settings: Settings,
     pub(crate) options: Options,
-    pub(crate) marker: Option<Marker>,
-    /// Whether the marker or the reader's policy must be written, even if no item changes.
-    is_unsettled: bool,
+    pub(crate) moves: Vec<Move>,
+    pub(crate) steps: Vec<Step>,
+    /// The expected directory, if the server should confirm the access tests.
+    pub(crate) tested: Option<Directory>,
+    /// Whether the tests of an earlier apply remain to be confirmed afterwards.
+    pub(crate) is_unconfirmed: bool,
     pub(crate) store: Store,
     pub(crate) live: Live,
     pub(crate) schemas: Schemas,
@@ -53,70 +69,30 @@ impl Plan {
 
     /// Returns whether applying would write nothing at all, not even a receipt.
     pub fn is_empty(&self) -> bool {
-        self.steps.is_empty() && !self.is_unsettled
+        self.work.is_none()
     }
 }
 
 /// Creates a plan that only describes changes, for a cluster that cannot be read yet. Applying it does nothing.
 impl From<Summary> for Plan {
     fn from(summary: Summary) -> Self {
-        let (steps, tested, drift, options, marker, live, schemas) = Default::default();
-        Self {
-            summary,
-            steps,
-            tested,
-            drift,
-            options,
-            marker,
-            is_unsettled: false,
-            store: Store::new(String::new(), false),
-            live,
-            schemas,
-        }
+        Self { summary, work: None }
     }
 }
 
-/// The work for one item.
-#[derive(Debug, Clone)]
-pub(crate) struct Step {
-    /// The declared item, or its last applied form if it is no longer declared.
-    pub(crate) item: Item,
-    pub(crate) class: Class,
-    pub(crate) operation: StepKind,
-    /// The fields that the document sets to another value, or no longer sets.
-    pub(crate) changed: BTreeSet<String>,
-    /// The fields that were changed outside Vaultyard.
-    pub(crate) drifted: BTreeSet<String>,
-    /// Whether the item was managed by Vaultyard and was deleted externally.
-    pub(crate) is_lost: bool,
-}
-
-impl Step {
-    /// Returns whether the step creates an item that has no receipt to fall back on.
-    pub(crate) fn is_first_write(&self) -> bool {
-        self.operation == StepKind::Create && !self.is_lost
-    }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StepKind {
-    Create,
-    Update,
-    Delete,
-    /// Only writes a receipt, for an item that is as declared.
-    Record,
-    /// Only deletes the receipt.
-    Forget,
-}
-
-/// Runs the offline checks: paths and field names of built-in backends, and the access tests.
+/// Runs the offline checks: paths and field names of built-in backends, and the access tests. Returns their warnings.
 ///
 /// # Errors
 /// Returns every error found.
-pub fn check(settings: &Settings) -> Result<(), Diagnostics> {
+pub fn check(settings: &Settings) -> Result<Vec<Diagnostic>, Diagnostics> {
     let (schemas, mounts) = (Schemas::default(), Mounts::declared(&settings.items));
     let errors = settings.items.iter().flat_map(|item| schemas.validate(item, &mounts));
-    Diagnostics::check(errors.chain(access::test(settings)).collect())
+    let (findings, lockouts) = (
+        access::test_offline(settings),
+        access::lockouts(&Directory::default(), &settings.into(), &Vec::from_iter(&settings.items)),
+    );
+    Diagnostics::check(errors.chain(findings.errors).chain(lockouts).collect())?;
+    Ok(findings.warnings)
 }
 
 /// Computes the changes needed to apply the settings.
@@ -129,17 +105,97 @@ pub async fn plan(
     secrets: &Secrets,
     options: Options,
 ) -> Result<Plan, SettingsError> {
-    plan_with(api, Store::load(api).await?, settings, secrets, options).await
+    Box::pin(plan_with(
+        api,
+        Store::load(api).await?,
+        Schemas::default(),
+        settings,
+        secrets,
+        options,
+    ))
+    .await
 }
 
 pub(crate) async fn plan_with(
     api: &dyn Api,
-    store: Store,
+    mut store: Store,
+    mut schemas: Schemas,
     settings: &Settings,
     secrets: &Secrets,
     options: Options,
 ) -> Result<Plan, SettingsError> {
     let marker = Marker::read(api).await?;
+    let moves = moves::pending(api, settings, &mut store, options).await?;
+    let api: &dyn Api = &AfterMoves { api, moves: &moves };
+    let mut live = observe(api, settings, &store, &mut schemas).await?;
+    moves::follow_spellings(settings, &live, &mut store);
+    let state = State { settings, store: &store, live: &live, secrets, options, moves: &moves };
+    let mut decisions = state.decide();
+    Diagnostics::check(refuse::impossible(&state, &mut decisions))?;
+    let written: Vec<_> =
+        decisions.steps.iter().filter(|it| it.writes()).map(|it| &it.item).collect();
+    let affects_access = !moves.is_empty() || written.iter().any(|it| Directory::depends_on(it));
+    schemas.fetch(api, &live.mounts, &written).await?;
+
+    // Reading all principals costs a request for each, which a plan without tests or changes does not need.
+    let before = match affects_access || !settings.tests.is_empty() {
+        true => Directory::read_rest(api, &live, &mut schemas).await?,
+        false => Directory::default(),
+    };
+    undeclared::recall(api, &mut decisions.steps, (&store, &mut live, &before), &schemas, options)
+        .await?;
+    let state = State { settings, store: &store, live: &live, secrets, options, moves: &moves };
+    state.complete(&mut decisions, &schemas);
+    let mut after = state.project(&before, &decisions.steps);
+    after.read_role_ids(api).await?;
+    let Findings { errors, warnings } = access::test(&after, settings);
+    // A test that other people's changes have broken must not prevent a rollback.
+    let (mut errors, failed_tests) =
+        if options.rollback { (Vec::new(), errors) } else { (errors, Vec::new()) };
+    if affects_access {
+        errors.extend(access::lockouts(
+            &before,
+            &after,
+            &Vec::from_iter(
+                settings.items.iter().chain(store.receipts.values().map(|it| &it.item)),
+            ),
+        ));
+    }
+    Diagnostics::check(errors)?;
+    decisions.warnings.extend(warnings.iter().chain(&failed_tests).map(|it| it.message.clone()));
+    let summary = describe::summary(&state, &decisions, &before, &after);
+
+    let is_unconfirmed = marker.as_ref().is_some_and(|it| it.is_unconfirmed);
+    let is_tested =
+        !settings.tests.is_empty() && failed_tests.is_empty() && (affects_access || is_unconfirmed);
+    let is_current =
+        marker.as_ref().is_some_and(|it| it.mode == settings.drift && it.applying_since.is_none());
+    let has_settings = marker.is_some() || !store.receipts.is_empty();
+    let is_settled = !has_settings
+        || is_current && !is_unconfirmed && reader::is_current(api, &store, &live.mounts).await?;
+    let has_work = !is_settled || !decisions.steps.is_empty() || store.has_unsaved();
+    let (steps, tested) = (decisions.steps, is_tested.then_some(after));
+    let work = has_work.then(|| Work {
+        settings: settings.clone(),
+        options,
+        moves,
+        steps,
+        tested,
+        is_unconfirmed: false,
+        store,
+        live,
+        schemas,
+    });
+    Ok(Plan { summary, work })
+}
+
+/// Validates the new items, and reads those that are declared or have receipts.
+async fn observe(
+    api: &dyn Api,
+    settings: &Settings,
+    store: &Store,
+    schemas: &mut Schemas,
+) -> Result<Live, SettingsError> {
     let declared: BTreeSet<_> = settings.items.iter().map(|item| &item.address).collect();
     let former =
         store.receipts.values().map(|it| &it.item).filter(|it| !declared.contains(&it.address));
@@ -152,23 +208,10 @@ pub(crate) async fn plan_with(
         store.receipts.get(&item.address).is_none_or(|it| it.pending || it.item != **item)
     };
     let new: Vec<_> = settings.items.iter().filter(is_new).collect();
-    let mut schemas = Schemas::default();
     schemas.fetch(api, &live.mounts, &new).await?;
     let errors = new.iter().flat_map(|item| schemas.validate(item, &live.mounts));
-    Diagnostics::check(errors.chain(access::test(settings)).collect())?;
+    Diagnostics::check(errors.collect())?;
     live.read(api, &items).await?;
 
-    let state = decide::State { settings, store: &store, live: &live, secrets, options };
-    let mut decisions = state.decide();
-    Diagnostics::check(refuse::impossible(&state, &mut decisions))?;
-    let summary = describe::summary(&state, &decisions);
-    let tested =
-        (!settings.tests.is_empty() && !summary.changes.is_empty()).then(|| settings.clone());
-    let (steps, drift) = (decisions.steps, settings.drift);
-    let is_current =
-        marker.as_ref().is_some_and(|it| it.mode == drift && it.applying_since.is_none());
-    let has_settings = marker.is_some() || !store.receipts.is_empty();
-    let is_unsettled =
-        has_settings && !(is_current && reader::is_current(api, &store, &live.mounts).await?);
-    Ok(Plan { summary, steps, tested, drift, options, marker, is_unsettled, store, live, schemas })
+    Ok(live)
 }

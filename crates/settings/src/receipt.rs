@@ -13,13 +13,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::class::Class;
-use crate::compare::same;
+use crate::compare::{same, satisfies, twin};
 use crate::lint::secrets::{is_literal_secret, is_secret_field};
 use crate::mounts::flatten;
-use crate::reference::has_secret;
+use crate::reference::{has_secret, resolve};
 use crate::{Address, Fields, Item, Kind};
 
-pub(crate) use store::{MOUNT, Store};
+pub(crate) use store::{MOUNT, Store, random};
 
 /// Fields that change without a change of settings.
 const VOLATILE: [&str; 5] = ["id", "name", "version", "cas", "expiration"];
@@ -48,6 +48,18 @@ pub(crate) struct Receipt {
     /// The fields whose write had no effect.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) ignored: BTreeSet<String>,
+    /// Whether the item existed before Vaultyard managed it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) adopted: bool,
+    /// The value that each field had before it was declared, unless that is sensitive. A rollback restores it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) original: Fields,
+    /// The address that the item was last moved from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) moved_from: Option<Address>,
+    /// The address in the hashes, if the item has moved since they were computed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) hashed_as: Option<Address>,
 }
 
 impl Receipt {
@@ -61,6 +73,25 @@ impl Receipt {
             observed: None,
             concealed: BTreeMap::new(),
             ignored: BTreeSet::new(),
+            adopted: false,
+            original: Fields::new(),
+            moved_from: None,
+            hashed_as: None,
+        }
+    }
+
+    pub(crate) fn hash(&self, key: &Key, field: &str, value: &Value) -> String {
+        key.hash(self.hashed_as.as_ref().unwrap_or(&self.item.address), field, value)
+    }
+
+    /// Records the present values of the fields that `item` declares for the first time.
+    pub(crate) fn remember(&mut self, item: &Item, class: Class, live: &Fields, former: &Fields) {
+        for name in
+            flatten(item.kind, &item.fields).into_keys().filter(|it| !former.contains_key(it))
+        {
+            let value = live.get(&name).or_else(|| live.get(&twin(&name)));
+            let value = value.filter(|it| !is_sensitive(item, class, &name, it));
+            self.original.extend(value.map(|it| (name, it.clone())));
         }
     }
 
@@ -70,7 +101,8 @@ impl Receipt {
         let declared = flatten(item.kind, &item.fields);
         let is_setting = |name: &str| {
             // Logins and other tools add members, unless the document lists them.
-            let is_shared = item.kind == Kind::Group && name.starts_with("member_");
+            let is_shared =
+                item.kind == Kind::Group && name.starts_with("member_") || name == "canonical_id";
             let is_volatile = VOLATILE.contains(&name) || is_shared || class == Class::Data;
             declared.contains_key(name) || (schema.contains_key(name) && !is_volatile)
         };
@@ -85,13 +117,25 @@ impl Receipt {
     }
 
     /// Returns the fields that have changed in the server since the receipt was written. Fields that the receipt does
-    /// not have are ignored, because an upgrade of the server can add some.
+    /// not have are ignored, because an upgrade of the server can add some. A rotated secret is not drift.
     pub(crate) fn drifted(&self, live: &Fields, key: &Key) -> BTreeSet<String> {
         let now = |name: &str| live.get(name).unwrap_or(&Value::Null);
         let plain = self.observed.iter().flatten().filter(|(name, then)| !same(then, now(name)));
-        let hash = |name: &str| key.hash(&self.item.address, name, now(name));
-        let concealed = self.concealed.iter().filter(|(name, then)| **then != hash(name));
+        let has_changed = |(name, then): &(&String, &String)| {
+            **then != self.hash(key, name, now(name))
+                && self.item.fields.get(*name).is_some_and(|it| differs_openly(it, now(name)))
+        };
+        let concealed = self.concealed.iter().filter(has_changed);
         plain.map(|(name, _)| name).chain(concealed.map(|(name, _)| name)).cloned().collect()
+    }
+}
+
+/// Returns whether a value lacks something that is declared, apart from the values of secrets.
+fn differs_openly(declared: &Value, live: &Value) -> bool {
+    match declared {
+        Value::Object(fields) => fields.iter().any(|(name, it)| differs_openly(it, &live[name])),
+        _ if has_secret(declared) => live.is_null(),
+        _ => !resolve(declared, &mut |_| Err(())).is_ok_and(|it| satisfies(&it, live)),
     }
 }
 

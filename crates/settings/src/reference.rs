@@ -4,6 +4,8 @@
 
 use serde_json::Value;
 
+use crate::{Address, Kind, identity};
+
 /// A reference that is resolved from the server or the secret store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reference<'a> {
@@ -15,6 +17,8 @@ pub enum Reference<'a> {
     Group(&'a str),
     /// `$(entity NAME)`: the ID of an entity.
     Entity(&'a str),
+    /// `$(mfa TYPE/NAME)`: the ID of an MFA method.
+    Mfa(&'a str),
 }
 
 impl<'a> Reference<'a> {
@@ -25,8 +29,20 @@ impl<'a> Reference<'a> {
             ("accessor", path) => Some(Self::Accessor(path)),
             ("group", name) => Some(Self::Group(name)),
             ("entity", name) => Some(Self::Entity(name)),
+            ("mfa", name) => Some(Self::Mfa(name)),
             _ => None,
         }
+    }
+
+    /// Returns the address of the object whose ID this is, in the namespace of `near`.
+    pub(crate) fn address(self, near: &Address) -> Option<Address> {
+        let (prefix, name) = match self {
+            Self::Group(name) => (Kind::Group.prefix(), name),
+            Self::Entity(name) => (identity::ENTITIES, name),
+            Self::Mfa(name) => (identity::METHODS, name),
+            Self::Secret(_) | Self::Accessor(_) => return None,
+        };
+        Some(near.sibling(format!("{prefix}{name}")))
     }
 }
 

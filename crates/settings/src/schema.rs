@@ -25,6 +25,8 @@ pub(crate) struct Schema(pub(crate) BTreeMap<String, Endpoint>);
 pub(crate) struct Endpoint {
     /// Whether the path is also readable.
     pub(crate) is_readable: bool,
+    /// Whether the path can be deleted.
+    pub(crate) is_deletable: bool,
     /// The fields, each with the value that resets it.
     pub(crate) fields: Fields,
     /// The name of its request in the OpenAPI document.
@@ -45,6 +47,7 @@ impl Schema {
             let deprecated = fields().filter(|(_, field)| field["deprecated"] == true);
             let endpoint = Endpoint {
                 is_readable: methods.get("get").is_some(),
+                is_deletable: methods.get("delete").is_some(),
                 request: name.map(str::to_owned),
                 fields: fields().map(|(name, field)| (name.clone(), reset_value(field))).collect(),
                 deprecated: deprecated.map(|(name, _)| name.clone()).collect(),
@@ -85,6 +88,7 @@ impl Schema {
     fn fields(&self, item: &Item, class: Class, path: &str) -> Option<Fields> {
         let (path, second) = match (item.kind, class) {
             (Kind::GroupAlias, _) => ("group-alias", None),
+            (_, Class::Alias) => ("entity-alias", None),
             (Kind::Issuer, _) if item.fields.contains_key("signedBy") => {
                 ("intermediate/generate/internal", Some("issuer/a/sign-intermediate".to_owned()))
             }
@@ -159,12 +163,25 @@ impl Schemas {
         found.unwrap_or_default()
     }
 
+    /// Returns the server's own description of a plain path.
+    pub(crate) fn endpoint(&self, item: &Item, mounts: &Mounts) -> Option<&Endpoint> {
+        let (_, mount, rest) = mounts.find(&item.address).filter(|_| item.kind == Kind::Path)?;
+        self.live.get(&mount.backend)?.find(rest)
+    }
+
+    /// Returns the first segment of a built-in backend's paths that this one is a misspelling of.
+    pub(crate) fn near_miss(backend: &str, segment: &str) -> Option<&'static str> {
+        let known = catalog::first_segments(backend).filter(|_| !segment.contains(['*', '+']))?;
+        vaultyard_manifest::syntax::nearest(
+            if segment == "entities" { "entity" } else { segment },
+            known,
+        )
+        .filter(|it| *it != segment)
+    }
+
     /// Returns an item's deprecated fields.
     pub(crate) fn deprecated(&self, item: &Item, mounts: &Mounts) -> &[String] {
-        let found = mounts
-            .find(&item.address)
-            .and_then(|(_, mount, rest)| self.get(&mount.backend)?.find(rest));
-        found.map_or(&[], |endpoint| &endpoint.deprecated)
+        self.endpoint(item, mounts).map_or(&[], |endpoint| &endpoint.deprecated)
     }
 }
 

@@ -1,5 +1,6 @@
 //! The description of a plan, as text and as JSON. Changes to the JSON must be additive.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -20,6 +21,9 @@ pub struct Summary {
     pub adopted: usize,
     /// The undeclared items that are retained because they hold data, in the format of the `remove` list.
     pub kept: Vec<String>,
+    /// The undeclared items that are no longer managed but not deleted, each with the reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub released: Vec<String>,
     /// Non-blocking warnings.
     pub warnings: Vec<String>,
 }
@@ -41,10 +45,16 @@ pub struct Change {
     /// The effect that a rollback cannot undo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub irreversible: Option<String>,
+    /// The path that the item is moved or copied from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    /// The effects beyond its fields, on other objects and on clients.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub consequences: Vec<String>,
 }
 
 /// The action that a plan applies to an item.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Action {
     /// The item is created.
@@ -55,6 +65,8 @@ pub enum Action {
     Delete,
     /// A one-time action runs.
     Run,
+    /// The item gets another path, and keeps its data and its ID.
+    Move,
 }
 
 /// The change of one field. A secret appears as its reference, or as `(sensitive)`.
@@ -68,18 +80,36 @@ pub struct FieldChange {
     pub after: Option<Value>,
 }
 
+impl Summary {
+    /// Returns the path of the first change that a confirmed summary does not have.
+    pub(crate) fn first_beyond(&self, confirmed: &Self) -> Option<&str> {
+        let confirmed: BTreeMap<_, _> =
+            confirmed.changes.iter().map(|it| ((&it.path, it.action), &it.fields)).collect();
+        let is_new = |it: &&Change| {
+            !confirmed
+                .get(&(&it.path, it.action))
+                .is_some_and(|all| it.fields.iter().all(|it| all.contains(it)))
+        };
+        self.changes.iter().find(is_new).map(|it| it.path.as_str())
+    }
+}
+
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let irreversible =
             |it: &Change| Some(format!("{}: {}", it.path, it.irreversible.as_ref()?));
+        let (administrators, access): (Vec<_>, Vec<_>) =
+            self.access.iter().partition(|it| it.makes_administrator());
+        section(f, "New administrators", &administrators)?;
         section(f, "Settings", &self.changes)?;
-        section(f, "Access", &self.access)?;
+        section(f, "Access", &access)?;
         section(
             f,
             "Cannot be undone",
             &self.changes.iter().filter_map(irreversible).collect::<Vec<_>>(),
         )?;
         section(f, "No longer declared, but kept until `remove` names them", &self.kept)?;
+        section(f, "No longer managed, and not deleted", &self.released)?;
         section(f, "Warnings", &self.warnings)?;
         let count = |action| self.changes.iter().filter(|it| it.action == action).count();
         if self.changes.is_empty() {
@@ -88,10 +118,13 @@ impl fmt::Display for Summary {
             let [create, update, delete] =
                 [Action::Create, Action::Update, Action::Delete].map(count);
             write!(f, "Settings plan: {create} to create, {update} to update, {delete} to delete")?;
-            match count(Action::Run) {
-                0 => f.write_str(".")?,
-                run => write!(f, ", {run} to run.")?,
+            for (action, verb) in [(Action::Move, "move"), (Action::Run, "run")]
+                .into_iter()
+                .filter(|it| count(it.0) > 0)
+            {
+                write!(f, ", {} to {verb}", count(action))?;
             }
+            f.write_str(".")?;
         }
         match self.adopted {
             0 => Ok(()),
@@ -126,9 +159,16 @@ impl fmt::Display for Change {
             Action::Update => ('~', "changed outside Vaultyard"),
             Action::Delete => ('-', ""),
             Action::Run => ('!', ""),
+            Action::Move => ('>', ""),
         };
-        let remarks: Vec<_> =
-            self.drift.then_some(drift).into_iter().chain(self.note.as_deref()).collect();
+        let from = self.from.as_ref().map(|it| format!("moved from {it}"));
+        let remarks: Vec<_> = self
+            .drift
+            .then_some(drift)
+            .into_iter()
+            .chain(from.as_deref())
+            .chain(self.note.as_deref())
+            .collect();
         write!(f, "{sign} {}", self.path)?;
         if !remarks.is_empty() {
             write!(f, " ({})", remarks.join("; "))?;
@@ -136,7 +176,7 @@ impl fmt::Display for Change {
         for field in &self.fields {
             field.to_string().lines().try_for_each(|line| write!(f, "\n    {line}"))?;
         }
-        Ok(())
+        self.consequences.iter().try_for_each(|it| write!(f, "\n    # {it}"))
     }
 }
 

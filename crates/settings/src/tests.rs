@@ -2,6 +2,7 @@
 
 mod fake;
 mod faults;
+mod neighbours;
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -22,7 +23,7 @@ engines:
     once: [rotate-root/main]
 "#;
 
-fn settings(spec: &str) -> Settings {
+pub(crate) fn settings(spec: &str) -> Settings {
     let head = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultSettings\nmetadata: {name: vault}\nspec:\n  ";
     let text = format!("{head}{}", spec.replace('\n', "\n  "));
     let loaded =

@@ -11,7 +11,7 @@ use vaultyard_api::{Listed, Status};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_pipeline::PipelineState;
 use vaultyard_runtime::failure::Failure;
-use vaultyard_settings::Settings;
+use vaultyard_settings::access::Directory;
 
 use crate::decision::LastDecision;
 
@@ -97,7 +97,7 @@ pub(crate) struct ClusterReadings {
     pub(crate) sample: Reading<ClusterSample>,
     pub(crate) proxies: Reading<Vec<ProxyStatus>>,
     pub(crate) snapshots: Reading<Vec<Listed>>,
-    pub(crate) settings: Reading<Settings>,
+    pub(crate) settings: Reading<Directory>,
     /// The last search, and when a page last showed it. Reading the settings needs a login, so they are read only then.
     pub(crate) search: Option<(Timestamp, String)>,
     /// The changes that the console has seen, newest first.

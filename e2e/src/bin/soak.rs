@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use vaultyard_e2e::journal::Journal;
-use vaultyard_e2e::{Cluster, Home, SERVERS};
+use vaultyard_e2e::{Cluster, Dice, Home, SERVERS};
 
 /// The latest kill time after the start of `up`. A first start takes about this long.
 const LATEST_MOMENT: Duration = Duration::from_secs(8);
@@ -150,22 +150,4 @@ fn play(round: &Round, kept: Option<Kept>) -> Kept {
     }
     let home = if round.ends_in_order { cluster.stop() } else { cluster.crash() };
     Kept { home, journals }
-}
-
-/// SplitMix64: the same seed gives the same rounds on every machine.
-struct Dice(u64);
-
-impl Dice {
-    /// Returns a generator with a distinct sequence for each lane.
-    fn new(seed: u64, lane: u64) -> Self {
-        Self(seed.wrapping_add(lane.wrapping_mul(0x5851_f42d_4c95_7f2d)))
-    }
-
-    fn below(&mut self, end: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (z ^ (z >> 31)) % end
-    }
 }

@@ -1,8 +1,11 @@
 //! Settings as code, and the settings that only the server can validate: `spec.servers.configuration`.
 
 mod access;
+mod adoption;
 mod catalog;
 mod example;
+mod identity;
+pub(crate) mod judged;
 
 use std::time::Duration;
 

@@ -3,6 +3,7 @@
 mod clean_debian;
 mod delivery;
 mod plugins;
+mod settings;
 mod variants;
 
 use std::time::Duration;

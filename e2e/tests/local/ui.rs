@@ -130,7 +130,9 @@ fn sees_the_first_release(user: &User) {
     user.browser.type_into("#query", &format!("secret/shop/database{ENTER}"));
     user.browser.wait_for("#suggestion", "secret/data/shop/database");
     user.browser.type_into("#suggestion a", &ENTER.to_string());
-    user.browser.wait_for("#users", "auth/approle/role/shop read group/shop");
+    user.browser
+        .wait_for("#users", "auth/approle/role/shop read auth/cert/certs/vaultyard-administrator");
+    user.browser.wait_for("#users", "group/shop");
     user.looks_at("access-path");
     user.sees("/access?q=group/shop", "#rules", "secret/data/shop/*");
     user.looks_at("access-role");
@@ -139,7 +141,7 @@ fn sees_the_first_release(user: &User) {
     user.sees(
         "/access?q=secret/data/billing/key",
         "#users",
-        "auth/approle/role/by-hand read group/billing",
+        "auth/approle/role/by-hand read auth/cert/certs/vaultyard-administrator",
     );
     let _ = in_production(&user.home, "bao delete auth/approle/role/by-hand");
 }

@@ -9,15 +9,16 @@ use serde_json::Value;
 use crate::{builds, shell};
 
 /// The end-to-end tests and the Kubernetes contract tests of `make test`.
-const CORE: [&str; 4] = [
+const CORE: [&str; 5] = [
     "e2e/local::lifecycle::",
+    "e2e/local::settings::judged::",
     "e2e/local::released::",
     "e2e/kubernetes::lifecycle::",
     "target-kubernetes/real_cluster::",
 ];
 
 /// The minutes to allow for tests that need more than the rest of their suite, with the builds of their parts.
-const LONG: [(&str, u64); 11] = [
+const LONG: [(&str, u64); 12] = [
     ("::unsealers_die_at_each_of_their_steps", 30),
     ("::the_released_binary_is_upgraded", 15),
     ("::external_secrets_operator", 15),
@@ -28,6 +29,7 @@ const LONG: [(&str, u64); 11] = [
     ("::servers_of_vault_share_a_bucket", 15),
     ("::a_vault_patch_release", 12),
     ("::servers_that_share_a_bucket_change", 12),
+    ("::soak::settings::", 12),
     ("xtask/soak::", 10),
 ];
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
 
-/// The number of lines to repeat of each failure. A CI system may show only the end of the output.
-const EXCERPT_LINES: usize = 40;
+/// The number of lines to repeat from each end of a failure. A CI system may show only the end of the output.
+const EXCERPT_LINES: usize = 30;
 /// The number of tests to name for each reason that they were left out.
 const MAX_NAMED: usize = 10;
 
@@ -26,9 +26,11 @@ impl Report {
     pub(super) fn fail(&mut self, test: &str, output: &str, log: &Path) {
         let lines: Vec<_> = output.lines().collect();
         let panic = lines.iter().position(|line| line.contains(" panicked at "));
-        let lines = lines[panic.unwrap_or(lines.len().saturating_sub(EXCERPT_LINES))..].iter();
-        let excerpt: String =
-            lines.take(EXCERPT_LINES).map(|line| format!("{line:.2000}\n")).collect();
+        let mut lines = lines[panic.unwrap_or(0)..].to_vec();
+        if lines.len() > 2 * EXCERPT_LINES {
+            lines.splice(EXCERPT_LINES..lines.len() - EXCERPT_LINES, ["..."]);
+        }
+        let excerpt: String = lines.iter().map(|line| format!("{line:.2000}\n")).collect();
         self.failed.push((test.to_owned(), format!("{excerpt}full output: {}", log.display())));
     }
 

@@ -23,7 +23,7 @@ pub(super) async fn run(common: &Common, command: &SettingsCommand) -> Result<Ex
     match command {
         SettingsCommand::Check(files) => {
             let (settings, _) = load(common, files).await?;
-            vaultyard_settings::check(&settings).map_err(bad_input)?;
+            warn(&vaultyard_settings::check(&settings).map_err(bad_input)?);
             let (items, tests) = (settings.items.len(), settings.tests.len());
             output::data(format!(
                 "The settings are valid. Items: {items}. Access tests passed: {tests}."
@@ -67,11 +67,11 @@ pub(super) async fn run(common: &Common, command: &SettingsCommand) -> Result<Ex
             warn(&warnings);
         }
         SettingsCommand::WhoCan { capability, path, within, files, output } => {
-            let settings = match files.paths.is_empty() {
-                true => admin.read_settings().await?.for_access(),
-                false => load(common, files).await?.0,
+            let directory = match files.paths.is_empty() {
+                true => admin.read_access().await?,
+                false => (&load(common, files).await?.0).into(),
             };
-            let holders = access::who_can(&settings, within.trim_matches('/'), capability, path);
+            let holders = access::who_can(&directory, within.trim_matches('/'), capability, path);
             let holders = holders.map_err(|reason| Failure::text(Kind::BadInput, reason))?;
             output::print(output.output, &holders, |holders| match holders.as_slice() {
                 [] => format!("No role, user or group has {capability} on {path}."),

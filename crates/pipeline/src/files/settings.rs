@@ -46,9 +46,9 @@ impl SettingsFiles {
         let text = exact_text(&loaded.settings).map_err(bad_input)?;
         let digest = Digest::compute(text.as_bytes());
         if let Entry::Vacant(new) = self.texts.entry(digest.clone()) {
-            check(&loaded.settings).map_err(|errors| {
+            self.warnings.extend(check(&loaded.settings).map_err(|errors| {
                 bad_input(PipelineError::Settings(environment.clone(), errors))
-            })?;
+            })?);
             new.insert(text);
         }
         Ok(Some(digest))

@@ -20,6 +20,7 @@ use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
+use vaultyard_settings::access::Directory;
 use vaultyard_settings::{Inventory, Item, Options, Secrets, Settings, preview};
 use vaultyard_vault::verification::Outcome;
 use vaultyard_vault::verification::replay::Replayed;
@@ -244,6 +245,10 @@ impl ClusterAdmin for FakeAdmin {
     }
 
     async fn read_settings(&self) -> Result<Inventory> {
+        unused()
+    }
+
+    async fn read_access(&self) -> Result<Directory> {
         unused()
     }
 

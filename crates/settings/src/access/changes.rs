@@ -4,11 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use vaultyard_access::{Capabilities, Difference, Policy, differences};
+use vaultyard_access::{Capabilities, Difference, ListOrder, Policy, differences};
 
+use super::Directory;
+use super::evaluator::{Evaluator, evaluate};
+use super::indirect::{Escalations, Gain, clause};
 use super::policies::{DEFAULT, Policies, stock_default};
-use super::principals::{self, Principal};
-use crate::Settings;
+use super::principals::{Principal, Role};
+
+/// The entry in `gains` of a principal that becomes an administrator.
+const ADMINISTRATOR: &str = "administrator access";
 
 /// The capabilities that one principal gains and loses on one pattern. Higher-priority rules may exempt some paths.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,27 +52,109 @@ impl fmt::Display for AccessChange {
     }
 }
 
-/// Returns the access changes, sorted by principal.
-pub fn changes(before: &Settings, after: &Settings) -> Vec<AccessChange> {
-    let policies = [before, after].map(Policies::new);
-    let (old, new) =
-        (principals::find(before, &policies[0]), principals::find(after, &policies[1]));
+impl AccessChange {
+    /// Returns whether the principal becomes able to give itself any access.
+    pub fn makes_administrator(&self) -> bool {
+        self.gains == [ADMINISTRATOR]
+    }
+}
+
+/// Returns the access changes: the new administrators, and then the others by principal.
+pub(crate) fn changes(before: &Directory, after: &Directory) -> Vec<AccessChange> {
+    let mut changes = evaluate(before, |old| {
+        evaluate(after, |new| [indirect(old, new), direct(old, new)].concat())
+    });
+    changes.sort_by(|a, b| {
+        (!a.makes_administrator(), &a.principal).cmp(&(!b.makes_administrator(), &b.principal))
+    });
+    changes
+}
+
+/// Returns whether a principal is an undeclared entity whose change is only that of its groups.
+fn follows_groups(sides: [Option<&Principal<'_>>; 2]) -> bool {
+    matches!(sides, [Some(old), Some(new)] if new.role == Role::Entity && !new.is_declared
+        && old.own.is_empty() && new.own.is_empty() && old.sources == new.sources)
+}
+
+fn indirect(old: &Evaluator<'_>, new: &Evaluator<'_>) -> Vec<AccessChange> {
+    let (before, after, mut changes) = (Escalations::new(old), Escalations::new(new), Vec::new());
+    for (&name, links) in &after.links {
+        let former = before.links.get_key_value(name);
+        let had = |gain: &Gain| {
+            let everything = Gain::Administration(String::new());
+            former
+                .and_then(|it| before.chain(it.0, |_, it| it == gain || *it == everything))
+                .is_some()
+        };
+        let gain = |gain, pattern| AccessChange {
+            principal: name.to_owned(),
+            pattern,
+            gains: vec![gain],
+            ..AccessChange::default()
+        };
+        if follows_groups([old.principals.get(name), new.principals.get(name)]) {
+            continue;
+        }
+        match after.chain(name, |_, it| matches!(it, Gain::Administration(_)) && !had(it)) {
+            Some(chain) => changes
+                .push(gain(ADMINISTRATOR.to_owned(), format!("every path: {}", clause(&chain)))),
+            None => changes.extend(links.iter().filter_map(|(it, link)| match it {
+                Gain::Principal(other)
+                    if other != name
+                        && !former.is_some_and(|old| old.1.contains_key(it))
+                        && !had(it) =>
+                {
+                    Some(gain(
+                        "indirect access".to_owned(),
+                        format!("the paths of {other}, through {}", link.request),
+                    ))
+                }
+                _ => None,
+            })),
+        }
+    }
+    changes
+}
+
+fn direct(old: &Evaluator<'_>, new: &Evaluator<'_>) -> Vec<AccessChange> {
+    let policies = [old.policies, new.policies];
     let is_edited = |id: &_| policies[0].text(*id) != policies[1].text(*id);
-    let edited: BTreeSet<_> = policies.iter().flat_map(Policies::ids).filter(is_edited).collect();
-    let is_affected =
-        |it: &Principal<'_>| it.policies.iter().any(|name| edited.contains(&(it.namespace, name)));
+    let edited: BTreeSet<_> =
+        policies.into_iter().flat_map(Policies::ids).filter(is_edited).collect();
     // Many principals have the same policies, and each pair of sets is compared once.
     let (mut compared, mut stock, mut changes) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
-    for (name, principal) in old.iter().chain(&new).collect::<BTreeMap<_, _>>() {
-        let sides = [old.get(name), new.get(name)];
-        if sides[0] != sides[1] || is_affected(principal) {
-            let stock = stock
-                .entry(principal.namespace)
-                .or_insert_with(|| stock_default(principal.namespace));
-            let found = compared.entry(sides).or_insert_with(|| compare(sides, &policies, stock));
-            changes.extend(
-                found.iter().map(|it| AccessChange { principal: name.clone(), ..it.clone() }),
-            );
+    for (name, principal) in old.principals.iter().chain(new.principals).collect::<BTreeMap<_, _>>()
+    {
+        let (sides, namespace) =
+            ([old.principals.get(name), new.principals.get(name)], principal.namespace);
+        let mut subjects = Vec::from_iter((!follows_groups(sides)).then(|| (name.clone(), sides)));
+        // Another alias gives the same policies to other clients.
+        if let [Some(old), Some(new)] = sides
+            && matches!(new.role, Role::Group | Role::Entity)
+        {
+            for (one, other, sides) in
+                [(old, new, [Some(old), None]), (new, old, [None, Some(new)])]
+            {
+                let aliases = one.aliases.iter().filter(|it| !other.aliases.contains(it));
+                subjects
+                    .extend(aliases.map(|(mount, alias)| {
+                        (format!("{name} (as {alias:?} of {mount})"), sides)
+                    }));
+            }
+        }
+        for (name, sides) in subjects {
+            let sets = sides.map(|it| it.map(|it| (&it.policies, it.doubt)));
+            if sets[0] != sets[1]
+                || principal.policies.iter().any(|it| edited.contains(&(namespace, it)))
+            {
+                let stock = stock.entry(namespace).or_insert_with(|| stock_default(namespace));
+                let lines = compared
+                    .entry((namespace, sets))
+                    .or_insert_with(|| compare(sides, policies, stock, new.directory.list_order));
+                changes.extend(
+                    lines.iter().map(|it| AccessChange { principal: name.clone(), ..it.clone() }),
+                );
+            }
         }
     }
     changes
@@ -76,8 +163,9 @@ pub fn changes(before: &Settings, after: &Settings) -> Vec<AccessChange> {
 /// Compares two versions of a principal. The principal's name is left empty in the results.
 fn compare(
     sides: [Option<&Principal<'_>>; 2],
-    policies: &[Policies<'_>; 2],
+    policies: [&Policies<'_>; 2],
     stock: &Policy,
+    order: ListOrder,
 ) -> Vec<AccessChange> {
     // A missing principal is compared as if it had the stock `default` policy, whose rules would be noise.
     let baseline = sides.iter().flatten().any(|it| it.policies.contains(DEFAULT)).then_some(stock);
@@ -90,13 +178,16 @@ fn compare(
         let (gains, loses) = if is_gain { (access, Vec::new()) } else { (Vec::new(), access) };
         AccessChange { pattern, gains, loses, ..AccessChange::default() }
     };
-    let mut changes: Vec<_> = match differences(&old, &new) {
+    let mut changes: Vec<_> = match differences(&old, &new, order) {
         Ok(found) => found
             .into_iter()
             .filter_map(|(it, difference)| change(it.as_str(), difference, sides))
             .collect(),
         Err(error) => vec![opaque(format!("any path, because {error}"), true)],
     };
+    changes.extend(
+        sides[1].and_then(|it| it.doubt).map(|it| opaque(format!("any path, because {it}"), true)),
+    );
     changes.extend(old_unknown.symmetric_difference(&new_unknown).map(|name| {
         opaque(format!("the paths of the undeclared policy {name}"), new_unknown.contains(name))
     }));

@@ -7,9 +7,10 @@ use serde_json::{Value, json};
 use vaultyard_access::Capability;
 use vaultyard_model::port::server::CallError;
 
-use super::evaluator::{Claim, Evaluator};
-use super::policies::{DEFAULT, Policies, ROOT};
-use super::principals;
+use super::Directory;
+use super::claim::{Claim, is_covered};
+use super::evaluator::{Evaluator, evaluate};
+use super::policies::{DEFAULT, ROOT};
 use crate::api::Api;
 use crate::{AccessTest, Address, Diagnostic, Settings};
 
@@ -41,30 +42,39 @@ struct Probe<'a> {
 ///
 /// # Errors
 /// Fails if a token cannot be created, used or revoked.
-pub async fn confirm(api: &dyn Api, settings: &Settings) -> Result<Vec<Diagnostic>, CallError> {
-    let sets = probes(settings);
+pub(crate) async fn confirm(
+    api: &dyn Api,
+    directory: &Directory,
+    settings: &Settings,
+) -> Result<Vec<Diagnostic>, CallError> {
+    let sets = evaluate(directory, |evaluator| probes(evaluator, settings));
     let asked: Vec<_> = sets.iter().map(|(set, probes)| ask(api, set, probes)).collect();
     // An error does not cancel the others, which must revoke their tokens.
     let results: Vec<_> = stream::iter(asked).buffered(CONCURRENT_TOKENS).collect().await;
     Ok(results.into_iter().collect::<Result<Vec<_>, _>>()?.concat())
 }
 
-fn probes(settings: &Settings) -> BTreeMap<PolicySet, Vec<Probe<'_>>> {
-    let mut sets = BTreeMap::<_, Vec<_>>::new();
-    if settings.tests.is_empty() {
-        return sets;
-    }
-    let policies = Policies::new(settings);
-    let all = principals::find(settings, &policies);
-    let evaluator = Evaluator::new(&policies, &all);
-    let claims: Vec<_> =
-        settings.tests.iter().filter_map(|it| Some((it, evaluator.claim(it).ok()?))).collect();
+fn probes<'s>(
+    evaluator: &Evaluator<'_>,
+    settings: &'s Settings,
+) -> BTreeMap<PolicySet, Vec<Probe<'s>>> {
+    let (mut sets, all) = (BTreeMap::<_, Vec<_>>::new(), evaluator.principals);
+    let claims: Vec<_> = settings
+        .tests
+        .iter()
+        .filter_map(|it| Some((it, Claim::new(evaluator, it).ok()?)))
+        .collect();
     let extra =
         EXTRA_CHECKS / claims.iter().filter(|(_, claim)| claim.exempt.is_some()).count().max(1);
     for (test, Claim { question, is_allowed, mut principals, exempt }) in claims {
         if let Some(exempt) = exempt {
+            // Undeclared principals with the access have been reported already.
+            principals.retain(|name| evaluator.witness(name, &question, true) == Ok(None));
+            let declared = all.iter().filter(|it| it.1.is_declared).map(|it| it.0.as_str());
             principals.extend(
-                all.keys().map(String::as_str).filter(|it| !exempt.contains(it)).take(extra),
+                declared
+                    .filter(|it| !exempt.contains(it) && !is_covered(evaluator, it, &exempt))
+                    .take(extra),
             );
         }
         for name in principals {
@@ -74,7 +84,9 @@ fn probes(settings: &Settings) -> BTreeMap<PolicySet, Vec<Probe<'_>>> {
                 continue;
             }
             let prefix = Address::new(principal.namespace, "").to_string();
-            let samples = evaluator.acl(name).and_then(|acl| question.samples(&acl, is_allowed));
+            let samples = evaluator
+                .acl(principal.namespace, principal.policies.clone())
+                .and_then(|acl| question.samples(&acl, is_allowed));
             let paths: Vec<_> = (samples.iter().flatten())
                 // The server answers for a directory as if it were listed.
                 .filter(|path| question.capability.is_listing() || !path.ends_with('/'))
@@ -148,8 +160,9 @@ impl Probe<'_> {
         let message = format!(
             "the server contradicts the access test `{test}`: {principal} {verb} {capability} on {path}"
         );
-        Some(Diagnostic::new(&test.origin, message).hint(
-            "run `vaultyard settings plan` to find a changed policy; if there is none, add a rule for exactly this path",
-        ))
+        Some(
+            Diagnostic::new(&test.origin, message)
+                .hint("this server ranks the rules differently: add a rule for exactly this path"),
+        )
     }
 }

@@ -1,11 +1,12 @@
-//! The policies of the settings, and the two that the server provides.
+//! The policies of a directory, and the two that the server provides.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use vaultyard_access::{Capability, Policy};
 
-use crate::{Kind, Settings};
+use super::Directory;
+use crate::Kind;
 
 pub(super) const DEFAULT: &str = "default";
 pub(super) const ROOT: &str = "root";
@@ -35,7 +36,11 @@ const STOCK_RULES: [(&str, &str); 6] = [
 pub(super) type PolicyId<'a> = (&'a str, &'a str);
 
 /// The policies by namespace and name. Each is parsed when it is first needed.
-pub(super) struct Policies<'a>(BTreeMap<&'a str, BTreeMap<&'a str, Source>>);
+pub(super) struct Policies<'a> {
+    sources: BTreeMap<&'a str, BTreeMap<&'a str, Source>>,
+    /// What a name without a policy grants: nothing in a cluster, and unknown access in a document.
+    missing: Option<Policy>,
+}
 
 struct Source {
     text: String,
@@ -43,39 +48,44 @@ struct Source {
 }
 
 impl<'a> Policies<'a> {
-    pub(super) fn new(settings: &'a Settings) -> Self {
+    pub(super) fn new(directory: &'a Directory) -> Self {
         let source = |text| Source { text, parsed: OnceCell::new() };
         let everything = block("*", Capability::GRANTS.map(Capability::name).into_iter());
         let built_in = || {
             BTreeMap::from([(DEFAULT, source(stock_text())), (ROOT, source(everything.clone()))])
         };
         let mut namespaces = BTreeMap::new();
-        for item in &settings.items {
-            let policies =
-                namespaces.entry(item.address.namespace.as_str()).or_insert_with(built_in);
-            if item.kind == Kind::Policy {
-                policies.insert(
-                    item.name(),
-                    source(item.text("policy").unwrap_or_default().to_owned()),
-                );
+        for (key, object) in &directory.objects {
+            let policies = namespaces.entry(key.namespace.as_str()).or_insert_with(built_in);
+            if let Some(name) =
+                key.path.strip_prefix(Kind::Policy.prefix()).filter(|it| *it != ROOT)
+            {
+                let policy = source(object.text("policy").to_owned());
+                if object.fields.contains_key("expiration") {
+                    policy.parsed.get_or_init(|| None);
+                }
+                policies.insert(name, policy);
             }
         }
-        Self(namespaces)
+        Self { sources: namespaces, missing: directory.is_complete.then(Policy::default) }
     }
 
     pub(super) fn ids(&self) -> impl Iterator<Item = PolicyId<'a>> {
-        self.0
+        self.sources
             .iter()
             .flat_map(|(namespace, policies)| policies.keys().map(|name| (*namespace, *name)))
     }
 
     pub(super) fn text(&self, (namespace, name): PolicyId<'_>) -> Option<&str> {
-        Some(&self.0.get(namespace)?.get(name)?.text)
+        Some(&self.sources.get(namespace)?.get(name)?.text)
     }
 
     /// Returns a policy with paths relative to the root namespace, unless it is undeclared or invalid.
     pub(super) fn get(&self, (namespace, name): PolicyId<'_>) -> Option<&Policy> {
-        let source = self.0.get(namespace)?.get(name)?;
+        let Some(source) = self.sources.get(namespace).and_then(|it| it.get(name)) else {
+            // A template or a reference can stand for any name.
+            return self.missing.as_ref().filter(|_| !name.contains("{{") && !name.contains("$("));
+        };
         source
             .parsed
             .get_or_init(|| Some(Policy::parse(&source.text).ok()?.within(namespace)))

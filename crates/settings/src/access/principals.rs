@@ -1,158 +1,191 @@
-//! Finds the items that give policies to clients.
+//! Finds the objects that give policies to clients, and how they are linked.
+
+mod logins;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
+use super::Directory;
+use super::methods::Entry;
+use super::policies::{Policies, ROOT};
+use crate::identity::{self, ALIASES, ENTITIES};
+use crate::{Address, Kind};
 
-use super::policies::{DEFAULT, Policies, ROOT};
-use crate::reference::{Reference, references};
-use crate::{Address, Item, Kind, Settings};
+pub(super) type Names = BTreeSet<String>;
+/// The principals by name. A name starts with the namespace, as a request path does.
+pub(super) type Principals<'a> = BTreeMap<String, Principal<'a>>;
 
-/// The directories of an auth method whose entries are principals even if they name no policy.
-const LOGIN_DIRECTORIES: [&str; 5] = ["role", "roles", "users", "groups", "certs"];
-const ENTITIES: &str = "identity/entity/name/";
+/// The administrator's logins.
+pub(super) const ADMINISTRATORS: [&str; 2] =
+    ["auth/cert/certs/vaultyard-administrator", "auth/vaultyard-kubernetes/role/administrator"];
+
+/// Returns whether a principal is one of the logins that Vaultyard sets up.
+pub(super) fn is_own(name: &str) -> bool {
+    ADMINISTRATORS.contains(&name)
+        || ["auth/cert/certs/vaultyard", "auth/vaultyard-kubernetes/role/token-reviewer"]
+            .contains(&name)
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Role<'a> {
+    #[default]
+    Group,
+    Entity,
+    /// An object of the auth method at this path.
+    Login(&'a Address, Entry),
+}
 
 /// A role, user, group or entity.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Principal<'a> {
     pub(super) namespace: &'a str,
+    pub(super) role: Role<'a>,
+    pub(super) is_declared: bool,
     /// Its policies, including inherited ones and `default`.
-    pub(super) policies: BTreeSet<String>,
-    /// Whether a client can request a subset of the policies, as with a token role, and so omit a deny rule.
-    pub(super) allows_subsets: bool,
+    pub(super) policies: Names,
+    /// The policies that it does not inherit.
+    pub(super) own: Names,
+    /// Its policies without those of external groups, whose members change at every login; `None` if that is all.
+    pub(super) lasting: Option<Names>,
+    /// The principals that it inherits from.
+    pub(super) sources: Names,
+    /// The auth methods at which it, or its entity, has an alias, and that alias's name.
+    pub(super) aliases: Vec<(Address, &'a str)>,
+    /// Whether it is a login whose entity depends on the client.
+    pub(super) has_any_entity: bool,
+    /// Whether it is a login that can put its client into external groups.
+    pub(super) reports_groups: bool,
+    /// Whether it is a token role that passes on its caller's policies.
+    pub(super) inherits_caller: bool,
+    pub(super) is_disabled: bool,
+    /// The reason why its policies are not known.
+    pub(super) doubt: Option<&'a str>,
 }
 
-/// Returns the principals by name. A name starts with the namespace, as a request path does.
-pub(super) fn find<'a>(
-    settings: &'a Settings,
-    policies: &Policies<'_>,
-) -> BTreeMap<String, Principal<'a>> {
-    let parents = parent_groups(settings);
-    let principals = settings.items.iter().filter_map(|item| {
-        let allows_subsets = item.address.path.starts_with("auth/token/roles/");
-        let (name, mut names) = match identity_name(item) {
-            Some(name) => (name, identity_policies(item, &parents)),
-            None if allows_subsets => (item.address.clone(), token_role_policies(item, policies)),
-            None => (item.address.clone(), login_policies(item)?),
+impl Principal<'_> {
+    pub(super) fn lasting(&self) -> &Names {
+        self.lasting.as_ref().unwrap_or(&self.policies)
+    }
+
+    pub(super) fn is_token_role(&self) -> bool {
+        matches!(self.role, Role::Login(_, Entry::TokenRole))
+    }
+
+    /// Returns whether some tokens of this principal, which has this name, also have the policies of `other`.
+    pub(super) fn can_also_be(&self, name: &str, other: &Self) -> bool {
+        let is_at = |it: &Self, mount: &Address| it.aliases.iter().any(|alias| alias.0 == *mount);
+        match (self.role, other.role) {
+            (Role::Group | Role::Login(_, Entry::Mapping), _) | (Role::Entity, Role::Entity) => {
+                false
+            }
+            (Role::Login(mount, _), Role::Group) if self.reports_groups && is_at(other, mount) => {
+                true
+            }
+            (_, Role::Group) => self.aliases.iter().any(|(mount, _)| is_at(other, mount)),
+            (Role::Login(mount, _), Role::Entity) => self.has_any_entity && is_at(other, mount),
+            (Role::Entity, Role::Login(mount, _)) => {
+                other.sources.contains(name) || other.has_any_entity && is_at(self, mount)
+            }
+            (Role::Login(mount, _), Role::Login(same, entry)) => {
+                mount == same && entry == Entry::Mapping
+            }
+        }
+    }
+}
+
+pub(super) fn find<'a>(directory: &'a Directory, policies: &Policies<'_>) -> Principals<'a> {
+    let mut principals = identities(directory);
+    principals.extend(logins::find(directory, policies, &principals));
+    for (address, reason) in &directory.doubts {
+        // An unknown policy, group, entity or alias can concern any principal.
+        if !address.path.starts_with("auth/") {
+            principals.values_mut().for_each(|it| it.doubt = Some(reason));
+        }
+        let role = directory.mounts.find(address).map_or(address, |it| it.0);
+        let role = Role::Login(role, Entry::Role);
+        let unknown = Principal {
+            namespace: &address.namespace,
+            role,
+            has_any_entity: true,
+            ..Principal::default()
         };
-        if names.contains(ROOT) {
-            names.retain(|name| name == ROOT);
+        let role = address.to_string().strip_suffix("/role-id").map(str::to_owned);
+        principals.entry(role.unwrap_or_else(|| address.to_string())).or_insert(unknown).doubt =
+            Some(reason);
+    }
+    for principal in principals.values_mut() {
+        if principal.is_disabled {
+            (principal.policies, principal.own, principal.lasting) = Default::default();
+        } else if principal.policies.contains(ROOT) {
+            principal.policies.retain(|name| name == ROOT);
         }
-        Some((
-            name.to_string(),
-            Principal { namespace: &item.address.namespace, policies: names, allows_subsets },
-        ))
-    });
-    principals.collect()
+    }
+    principals
 }
 
-/// Returns `group/NAME` or `entity/NAME`.
-fn identity_name(item: &Item) -> Option<Address> {
-    let name = match item.kind {
-        Kind::Group => format!("group/{}", item.name()),
-        _ => format!(
-            "entity/{}",
-            item.address.path.strip_prefix(ENTITIES).filter(|it| !it.contains('/'))?
-        ),
-    };
-    Some(item.address.sibling(name))
+/// Returns `group/NAME` or `entity/NAME`, with the namespace, or the address of any other object.
+pub(super) fn name(directory: &Directory, key: &Address) -> String {
+    let path = directory.objects.get(key).map_or(&key.path, |it| &it.path);
+    let short = path.strip_prefix("identity/").map(|it| it.replacen("/name/", "/", 1));
+    key.sibling(short.unwrap_or_else(|| path.clone())).to_string()
 }
 
-/// Returns the groups that list each group or entity, by its name in lower case.
-fn parent_groups(settings: &Settings) -> BTreeMap<String, Vec<&Item>> {
-    let mut parents = BTreeMap::<_, Vec<_>>::new();
-    for group in settings.items.iter().filter(|item| item.kind == Kind::Group) {
+fn identities(directory: &Directory) -> Principals<'_> {
+    let (mut parents, mut aliases) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+    for (key, _, group) in directory.below(Kind::Group.prefix()) {
         let members =
-            ["member_group_ids", "member_entity_ids"].map(|field| group.fields.get(field));
-        for member in members.into_iter().flatten().flat_map(references) {
-            let name = match member {
-                Reference::Group(name) => format!("group/{name}"),
-                Reference::Entity(name) => format!("entity/{name}"),
-                Reference::Secret(_) | Reference::Accessor(_) => continue,
-            };
-            parents
-                .entry(group.address.sibling(name).to_string().to_lowercase())
-                .or_default()
-                .push(group);
+            [group.values("member_group_ids"), group.values("member_entity_ids")].concat();
+        for member in members.iter().filter_map(|it| directory.identity(key, it)) {
+            parents.entry(member).or_default().push((key, group));
         }
     }
-    parents
-}
-
-fn identity_policies(item: &Item, parents: &BTreeMap<String, Vec<&Item>>) -> BTreeSet<String> {
-    let (mut names, mut visited, mut pending) = (BTreeSet::new(), BTreeSet::new(), vec![item]);
-    while let Some(item) = pending.pop() {
-        if visited.insert(&item.address) {
-            names.extend(list(item, "policies").unwrap_or_default());
-            let key = identity_name(item).unwrap_or_default().to_string().to_lowercase();
-            pending.extend(parents.get(&key).into_iter().flatten());
+    for (key, _, alias) in directory.below(ALIASES) {
+        if let Some((entity, mount)) = identity::alias_parts(&key.path) {
+            let alias = (key.sibling(format!("auth/{mount}")), alias.text("name"));
+            aliases.entry(key.sibling(identity::entity_path(entity))).or_default().push(alias);
         }
     }
-    names
-}
-
-fn login_policies(item: &Item) -> Option<BTreeSet<String>> {
-    let path = item.address.path.strip_prefix("auth/").filter(|_| item.kind == Kind::Path)?;
-    let (directory, _) = path.rsplit_once('/')?;
-    let is_entry =
-        directory.rsplit_once('/').is_some_and(|(_, it)| LOGIN_DIRECTORIES.contains(&it));
-    // The GitHub auth method maps teams and users to policies in the field `value`.
-    let mapped = || list(item, "value").filter(|_| path.contains("/map/"));
-    let names = list(item, "token_policies").or_else(|| list(item, "policies")).or_else(mapped);
-    Some(with_default(item, names.or_else(|| is_entry.then(BTreeSet::new))?))
-}
-
-fn token_role_policies(item: &Item, policies: &Policies<'_>) -> BTreeSet<String> {
-    let listed = |field| list(item, field).unwrap_or_default();
-    let mut names = with_default(item, listed("allowed_policies"));
-    for glob in listed("allowed_policies_glob") {
-        let matching = policies.ids().filter(|(namespace, name)| {
-            *namespace == item.address.namespace && *name != ROOT && matches_glob(&glob, name)
-        });
-        names.extend(matching.map(|(_, name)| name.to_owned()));
+    for (key, group, alias) in directory.below(Kind::GroupAlias.prefix()) {
+        let mount = alias.fields.get("mount_accessor").and_then(|it| directory.method(key, it));
+        let group = key.sibling(format!("{}{}", Kind::Group.prefix(), group.to_lowercase()));
+        aliases.entry(group).or_default().extend(mount.map(|it| (it, alias.text("name"))));
     }
-    let (refused, globs) = (listed("disallowed_policies"), listed("disallowed_policies_glob"));
-    names.retain(|name| {
-        !refused.contains(name) && !globs.iter().any(|glob| matches_glob(glob, name))
-    });
-    names
-}
-
-fn with_default(item: &Item, mut names: BTreeSet<String>) -> BTreeSet<String> {
-    let flag = item.fields.get("token_no_default_policy");
-    if !flag.is_some_and(|flag| *flag == true || *flag == "true") {
-        names.insert(DEFAULT.to_owned());
-    }
-    names
-}
-
-/// Reads a list or a comma-separated string of policy names, as the server normalises them.
-fn list(item: &Item, field: &str) -> Option<BTreeSet<String>> {
-    let values = match item.fields.get(field)? {
-        Value::Array(values) => {
-            values.iter().map(|it| it.as_str().map_or(it.to_string(), str::to_owned)).collect()
+    let ancestors = |key: &Address, with_external: bool| {
+        let (mut all, mut pending) = (BTreeMap::new(), vec![key.clone()]);
+        while let Some(key) = pending.pop() {
+            for &(parent, group) in parents.get(&key).into_iter().flatten() {
+                if (with_external || group.text("type") != "external")
+                    && all.insert(parent, group).is_none()
+                {
+                    pending.push(parent.clone());
+                }
+            }
         }
-        Value::String(text) => text.split(',').map(str::to_owned).collect(),
-        Value::Null => return None,
-        other => vec![other.to_string()],
+        all
     };
-    Some(
-        values
-            .iter()
-            .map(|name| name.trim().to_lowercase())
-            .filter(|name| !name.is_empty())
-            .collect(),
-    )
-}
-
-/// Matches a name against a pattern in which each `*` stands for any text.
-fn matches_glob(glob: &str, name: &str) -> bool {
-    let Some((head, tail)) = glob.split_once('*') else { return glob == name };
-    let (middle, last) = tail.rsplit_once('*').unwrap_or(("", tail));
-    let inner = name.strip_prefix(head).and_then(|rest| rest.strip_suffix(last));
-    inner
-        .and_then(|inner| {
-            middle.split('*').try_fold(inner, |rest, part| Some(rest.split_once(part)?.1))
-        })
-        .is_some()
+    let groups = directory.below(Kind::Group.prefix()).map(|it| (Role::Group, it));
+    let mut principals = Principals::new();
+    for (role, (key, _, object)) in
+        groups.chain(directory.below(ENTITIES).map(|it| (Role::Entity, it)))
+    {
+        let (own, groups) = (object.names("policies"), [true, false].map(|it| ancestors(key, it)));
+        let [policies, lasting] = groups.each_ref().map(|it| {
+            Names::from_iter(it.values().flat_map(|it| it.names("policies")).chain(own.clone()))
+        });
+        let is_foreign = groups[0].keys().any(|it| it.namespace != key.namespace);
+        let principal = Principal {
+            namespace: &key.namespace,
+            role,
+            is_declared: object.is_declared,
+            lasting: (lasting != policies).then_some(lasting),
+            policies,
+            own,
+            sources: groups[0].keys().map(|it| name(directory, it)).collect(),
+            aliases: aliases.remove(key).unwrap_or_default(),
+            is_disabled: object.flag("disabled") == Some(true),
+            doubt: is_foreign.then_some("it is a member of a group in another namespace"),
+            ..Principal::default()
+        };
+        principals.insert(name(directory, key), principal);
+    }
+    principals
 }

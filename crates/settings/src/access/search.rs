@@ -1,13 +1,63 @@
 //! Looks up all access to a path, and all access of a principal.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
+use serde::Serialize;
 use vaultyard_access::Capability;
+use vaultyard_manifest::syntax::did_you_mean;
 
-use super::evaluator::{Evaluator, Question};
+use super::evaluator::{Evaluator, evaluate};
+use super::indirect::{Escalations, clause};
 use super::policies::Policies;
-use super::{Extent, Holder, holders, principals};
-use crate::{Address, Kind, Settings};
+use super::principals::Role;
+use super::question::Question;
+use super::{Directory, paths, principals};
+
+/// A principal that has, or may have, a capability.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Holder {
+    /// The principal's name, such as `group/shop`.
+    pub principal: String,
+    /// The paths on which it has the capability.
+    #[serde(flatten)]
+    pub extent: Extent,
+}
+
+/// The part of a pattern on which a principal has a capability.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "paths", rename_all = "camelCase")]
+pub enum Extent {
+    /// Every path.
+    All,
+    /// At least one path.
+    Some {
+        /// An example of such a path.
+        example: String,
+    },
+    /// None directly, but it can obtain the capability.
+    Indirect {
+        /// The steps by which it does.
+        chain: Vec<String>,
+    },
+    /// The extent cannot be determined.
+    Unknown {
+        /// The reason it cannot be determined.
+        reason: String,
+    },
+}
+
+impl fmt::Display for Holder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.principal)?;
+        match &self.extent {
+            Extent::All => Ok(()),
+            Extent::Some { example } => write!(f, " (on some paths, such as {example})"),
+            Extent::Indirect { chain } => write!(f, " (indirectly: {})", clause(chain)),
+            Extent::Unknown { reason } => write!(f, " (possibly: {reason})"),
+        }
+    }
+}
 
 /// A capability on a pattern.
 #[derive(Debug, PartialEq, Eq)]
@@ -34,32 +84,115 @@ pub struct PolicyRule {
 /// # Errors
 /// Fails if the pattern is invalid, or the policies are too complex.
 pub fn users_of(
-    settings: &Settings,
+    directory: &Directory,
     pattern: &str,
 ) -> Result<BTreeMap<String, Vec<Grant>>, String> {
-    let policies = Policies::new(settings);
-    let principals = principals::find(settings, &policies);
-    let (evaluator, mut users) =
-        (Evaluator::new(&policies, &principals), BTreeMap::<_, Vec<_>>::new());
-    for capability in Capability::GRANTS.map(Capability::name) {
-        let question = Question::new("", capability, pattern)?;
-        for Holder { principal, extent } in holders(&evaluator, &question)? {
-            users.entry(principal).or_default().push(Grant { capability, extent });
+    evaluate(directory, |evaluator| {
+        let (escalations, mut users) = (Escalations::new(evaluator), BTreeMap::<_, Vec<_>>::new());
+        let questions =
+            Capability::GRANTS.into_iter().map(|it| Question::new("", it.name(), pattern));
+        let questions = questions.collect::<Result<Vec<_>, _>>()?;
+        let usual = questions.iter().filter(|it| it.capability <= Capability::List);
+        if let Some(errors) =
+            usual.map(|it| refuse_impossible(directory, "", it).err()).collect::<Option<Vec<_>>>()
+        {
+            return Err(errors[0].clone());
         }
+        for question in &questions {
+            for Holder { principal, extent } in holders(evaluator, &escalations, question)? {
+                users
+                    .entry(principal)
+                    .or_default()
+                    .push(Grant { capability: question.capability.name(), extent });
+            }
+        }
+        Ok(users)
+    })
+}
+
+/// Returns the principals that have, may have or can obtain a capability on any path of a pattern.
+///
+/// # Errors
+/// Fails if no request can have this namespace, capability and path, or the policies are too complex.
+pub fn who_can(
+    directory: &Directory,
+    namespace: &str,
+    capability: &str,
+    pattern: &str,
+) -> Result<Vec<Holder>, String> {
+    let namespaces: BTreeSet<_> =
+        directory.mounts.0.keys().map(|it| it.namespace.as_str()).chain([""]).collect();
+    if !namespaces.contains(namespace) {
+        let hint = did_you_mean(namespace, namespaces).map(|it| format!("; {it}"));
+        return Err(format!("cannot find the namespace {namespace:?}{}", hint.unwrap_or_default()));
     }
-    Ok(users)
+    let question = Question::new(namespace, capability, pattern)?;
+    refuse_impossible(directory, namespace, &question)?;
+    if paths::is_public(directory, &question) {
+        return Ok(vec![Holder {
+            principal: "every client, even without a token".to_owned(),
+            extent: Extent::All,
+        }]);
+    }
+    evaluate(directory, |evaluator| holders(evaluator, &Escalations::new(evaluator), &question))
+}
+
+fn refuse_impossible(
+    directory: &Directory,
+    namespace: &str,
+    question: &Question,
+) -> Result<(), String> {
+    let impossible = paths::impossible(directory, question)
+        .filter(|it| directory.is_complete || it.spelling.is_some());
+    impossible.map_or(Ok(()), |it| {
+        let hint = it.spelling.as_ref().map(|_| format!("; {}", it.hint(namespace)));
+        Err(format!(
+            "no request matches {}: {}{}",
+            question.scope,
+            it.reason,
+            hint.unwrap_or_default()
+        ))
+    })
+}
+
+fn holders<'a>(
+    evaluator: &Evaluator<'a>,
+    escalations: &Escalations<'_, 'a>,
+    question: &Question,
+) -> Result<Vec<Holder>, String> {
+    let (candidates, mut others) =
+        (evaluator.candidates(question)?, evaluator.influences(question, false)?);
+    others.retain(|name| evaluator.witness(name, question, false) != Ok(None));
+    let is_limited = |name| {
+        evaluator.witness(name, question, false) != Ok(None)
+            || evaluator.principals[name].role != Role::Entity
+                && evaluator.companion(name, &others, question, false).is_some()
+    };
+    let holder = |name: &'a str| {
+        let extent = match evaluator.witness(name, question, true) {
+            Err(reason) => Extent::Unknown { reason },
+            Ok(Some((example, _))) if is_limited(name) => Extent::Some { example },
+            Ok(Some(_)) => Extent::All,
+            Ok(None) => {
+                Extent::Indirect { chain: escalations.chain_to(name, question, &candidates)? }
+            }
+        };
+        Some(Holder { principal: name.to_owned(), extent })
+    };
+    let names: BTreeSet<_> = candidates.iter().chain(escalations.links.keys()).copied().collect();
+    Ok(names.into_iter().filter_map(holder).collect())
 }
 
 /// Returns the names of each principal's policies, including inherited ones.
-pub fn principal_policies(settings: &Settings) -> BTreeMap<String, BTreeSet<String>> {
-    let principals = principals::find(settings, &Policies::new(settings));
+pub fn principal_policies(directory: &Directory) -> BTreeMap<String, BTreeSet<String>> {
+    let principals = principals::find(directory, &Policies::new(directory));
     principals.into_iter().map(|(name, principal)| (name, principal.policies)).collect()
 }
 
 /// Returns the rules of a principal's policies, or `None` if there is no such principal.
-pub fn rules_of(settings: &Settings, principal: &str) -> Option<Vec<PolicyRule>> {
-    let policies = Policies::new(settings);
-    let principal = principals::find(settings, &policies).remove(principal)?;
+pub fn rules_of(directory: &Directory, principal: &str) -> Option<Vec<PolicyRule>> {
+    let policies = Policies::new(directory);
+    let principal = principals::find(directory, &policies).remove(principal)?;
     let mut rules = Vec::new();
     for name in &principal.policies {
         let rule =
@@ -73,16 +206,4 @@ pub fn rules_of(settings: &Settings, principal: &str) -> Option<Vec<PolicyRule>>
         }
     }
     Some(rules)
-}
-
-/// Returns the addresses of the policies that principals have.
-pub(crate) fn named_policies(settings: &Settings) -> BTreeSet<Address> {
-    let principals = principals::find(settings, &Policies::new(settings));
-    let named =
-        principals.values().flat_map(|it| it.policies.iter().map(|name| (it.namespace, name)));
-    named
-        .map(|(namespace, name)| {
-            Address::new(namespace, format!("{}{name}", Kind::Policy.prefix()))
-        })
-        .collect()
 }

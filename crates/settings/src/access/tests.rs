@@ -6,7 +6,13 @@ use vaultyard_model::port::server::CallError;
 
 use super::*;
 use crate::api::{Api, Operation};
-use crate::{Address, Item, Kind, Origin};
+use crate::{AccessTest, Address, Diagnostic, Expectation, Item, Kind, Origin, Settings};
+
+mod documents;
+
+fn test(settings: &Settings) -> Vec<Diagnostic> {
+    test_offline(settings).errors
+}
 
 const SHOP: &str = "auth/kubernetes/role/shop";
 
@@ -121,7 +127,10 @@ fn every_kind_of_principal_is_found() {
         "group/child",
         "group/parent",
     ];
-    assert_eq!(lines(who_can(&settings, "", "read", "secret/data/shop/db").unwrap()), expected);
+    assert_eq!(
+        lines(who_can(&Directory::from(&settings), "", "read", "secret/data/shop/db").unwrap()),
+        expected
+    );
 }
 
 #[test]
@@ -131,7 +140,7 @@ fn logins_have_the_default_policy_unless_they_decline_it() {
         item("auth/oidc/role/people", Kind::Path, json!({})),
         item("auth/oidc/config", Kind::Path, json!({})),
     ]);
-    let holders = who_can(&settings, "", "read", "cubbyhole/*").unwrap();
+    let holders = who_can(&Directory::from(&settings), "", "read", "cubbyhole/*").unwrap();
     assert_eq!(lines(holders), ["auth/oidc/role/people", "auth/userpass/users/ann"]);
 }
 
@@ -143,10 +152,10 @@ fn a_policy_reaches_into_child_namespaces_but_not_out_of_its_own() {
     let settings =
         shop(inside.into_iter().chain([policy("own", &[]), policy("shop", &["team/* read"])]));
     assert_eq!(
-        lines(who_can(&settings, "team", "read", "secret/a").unwrap()),
+        lines(who_can(&Directory::from(&settings), "team", "read", "secret/a").unwrap()),
         [SHOP, "team/group/g"]
     );
-    assert_eq!(who_can(&settings, "", "read", "secret/a").unwrap(), []);
+    assert_eq!(who_can(&Directory::from(&settings), "", "read", "secret/a").unwrap(), []);
 }
 
 #[test]
@@ -170,7 +179,7 @@ fn changes_have_one_line_for_each_pattern() {
         (role(["shop"]), &["ci gains read on secret/data/shop/*"]),
         (role(["other"]), &["ci gains unknown access on the paths of the undeclared policy other"]),
     ] {
-        let found = lines(changes(&shop([]), &shop([item])));
+        let found = lines(changes(&(&shop([])).into(), &(&shop([item])).into()));
         let found: Vec<_> = found.iter().map(|line| line.split_once("/role/").unwrap().1).collect();
         assert_eq!(found, expected);
     }
@@ -192,7 +201,7 @@ fn thousands_of_roles_are_evaluated() {
         settings.tests.push(case(Expectation::Only([role].into()), &request));
     }
     assert_eq!(test(&settings), []);
-    assert_eq!(changes(&Settings::default(), &settings).len(), 8_000);
+    assert_eq!(changes(&Directory::default(), &(&settings).into()).len(), 8_000);
 }
 
 /// A server on which every token has `read` everywhere. It records the requested paths.
@@ -214,7 +223,8 @@ impl Api for Permissive {
 async fn a_server_that_contradicts_a_test_is_reported_and_all_tokens_are_revoked() {
     let (server, twin) =
         (Permissive::default(), item("twin", Kind::Group, json!({"policies": ["auditors"]})));
-    let found = lines(confirm(&server, &shop([twin])).await.unwrap());
+    let settings = shop([twin]);
+    let found = lines(confirm(&server, &(&settings).into(), &settings).await.unwrap());
     assert_eq!(found.len(), 3, "{found:#?}");
     assert!(found[0].contains("group/auditors has read on secret/data/shop/x"), "{found:#?}");
     let requests = ["auth/token/create-orphan", "sys/capabilities", "auth/token/revoke"];
@@ -224,14 +234,16 @@ async fn a_server_that_contradicts_a_test_is_reported_and_all_tokens_are_revoked
 #[test]
 fn a_search_finds_the_users_of_a_path_and_the_rules_of_a_principal() {
     let settings = shop([]);
-    let users = users_of(&settings, "secret/data/shop/database").unwrap();
+    let users = users_of(&Directory::from(&settings), "secret/data/shop/database").unwrap();
     assert_eq!(users[SHOP], [Grant { capability: "read", extent: Extent::All }]);
-    assert!(!users_of(&settings, "secret/data/other").unwrap().contains_key(SHOP));
-    let rules = rules_of(&settings, SHOP).unwrap();
+    assert!(
+        !users_of(&Directory::from(&settings), "secret/data/other").unwrap().contains_key(SHOP)
+    );
+    let rules = rules_of(&Directory::from(&settings), SHOP).unwrap();
     let own = rules.iter().find(|it| it.policy == "shop").unwrap();
     assert_eq!(
         (own.pattern.as_deref(), &own.capabilities[..]),
         (Some("secret/data/shop/*"), &["read"][..])
     );
-    assert_eq!(rules_of(&settings, "auth/kubernetes/role/none"), None);
+    assert_eq!(rules_of(&Directory::from(&settings), "auth/kubernetes/role/none"), None);
 }

@@ -9,10 +9,11 @@ use super::node::{Entry, Map, Node, Value};
 use super::report::Report;
 
 /// The sections that are allowed everywhere.
-const SECTIONS: [&str; 13] = [
+const SECTIONS: [&str; 15] = [
     "values",
     "policies",
     "groups",
+    "entities",
     "auth",
     "engines",
     "paths",
@@ -23,7 +24,10 @@ const SECTIONS: [&str; 13] = [
     "external",
     "uncheckedPolicies",
     "remove",
+    "moved",
 ];
+/// The keys that are allowed only at the top level.
+const OPTIONS: [&str; 2] = ["drift", "undeclaredAccess"];
 /// The size counted for each block, so that loops with empty bodies also reach the limit.
 const BLOCK_SIZE: usize = 256;
 
@@ -47,9 +51,9 @@ pub(super) fn expand(
     let scope = Scope { parent: None, names: Names::Values(&values) };
     let mut walk = Walk { expander: Expander::new(files, report), blocks: Vec::new() };
     for spec in &specs {
-        walk.sections(spec, &["drift"], "", &scope);
-        if let Some(drift) = spec.get("drift") {
-            walk.push("", "drift", &drift.node, &scope);
+        walk.sections(spec, &OPTIONS, "", &scope);
+        for (option, entry) in OPTIONS.into_iter().filter_map(|it| Some((it, spec.get(it)?))) {
+            walk.push("", option, &entry.node, &scope);
         }
     }
     walk.blocks

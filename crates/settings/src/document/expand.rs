@@ -170,7 +170,7 @@ impl<'a, 'f> Expander<'a, 'f> {
                 origin: origin.clone(),
             });
         }
-        let functions = ["secret", "file", "accessor", "group", "entity"];
+        let functions = ["secret", "file", "accessor", "group", "entity", "mfa"];
         let hint = format!("use {}, or write `$$(` for a literal `$(`", functions.join(", "));
         let error = Diagnostic::new(origin, "invalid reference").hint(hint);
         let function = words.first().filter(|word| !functions.contains(word));

@@ -26,7 +26,7 @@ impl Address {
     }
 
     /// The inverse of [`Self::removal_name`], for a name that is listed in `namespace`.
-    fn from_removal_name(namespace: &str, name: &str) -> Self {
+    pub(super) fn from_removal_name(namespace: &str, name: &str) -> Self {
         if let Some((child, name)) =
             name.strip_prefix("namespaces/").and_then(|it| it.split_once('/'))
         {

@@ -6,15 +6,15 @@ use super::blocks::Block;
 use super::items::{Items, by_path, string, valid_path};
 use super::node::Node;
 use super::report::Report;
-use super::{access, groups, mounts, policies, removal};
+use super::{access, entities, groups, mounts, moves, policies, removal};
 use crate::lint::{EXTERNAL, Exemptions, Inventory, external_address};
-use crate::{Address, DriftMode, Kind, Origin, Settings};
+use crate::{Address, DriftMode, Kind, Settings, UndeclaredAccess};
 
 /// Returns the settings, and the exceptions from the lints.
 pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, Exemptions) {
     let (mut settings, mut items) = (Settings::default(), Items::default());
     let (mut exemptions, mut removals) = (Exemptions::default(), BTreeMap::new());
-    let mut drift_origin: Option<&Origin> = None;
+    let mut options = BTreeMap::new();
     for Block { namespace, section, node } in blocks {
         if report.is_aborted() {
             break;
@@ -25,6 +25,7 @@ pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, Exemp
             "paths" => mounts::paths(Kind::Path, node, (namespace, ""), &mut items, report),
             "once" => mounts::paths(Kind::Once, node, (namespace, ""), &mut items, report),
             "groups" => groups::declare(node, namespace, &mut items, report),
+            "entities" => entities::declare(node, namespace, &mut items, report),
             "namespaces" => namespaces(node, namespace, &mut items, report),
             "access" => access::declare(node, namespace, &mut settings.tests, report),
             "external" => externals(node, namespace, &mut exemptions.external, report),
@@ -32,10 +33,10 @@ pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, Exemp
                 exemptions.unchecked.extend(addresses("policies", node, namespace, report))
             }
             "remove" => removal::declare(node, namespace, &mut removals, report),
-            "drift" => {
-                settings.drift = drift(node, report);
-                if let Some(first) = drift_origin.replace(&node.origin) {
-                    report.duplicate("drift", first, &node.origin);
+            "drift" | "undeclaredAccess" => {
+                option(section, node, &mut settings, report);
+                if let Some(first) = options.insert(section, &node.origin) {
+                    report.duplicate(section, first, &node.origin);
                 }
             }
             _ => {}
@@ -43,6 +44,7 @@ pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, Exemp
     }
     mounts::finish(&mut items, report);
     groups::finish(&mut items, report);
+    entities::finish(&mut items, report);
     access::finish(&mut settings.tests);
 
     // A policy's KV rules depend on the version of the mount.
@@ -51,22 +53,31 @@ pub(super) fn compile(blocks: &[Block], report: &mut Report) -> (Settings, Exemp
     for Block { namespace, node, .. } in blocks.iter().filter(|it| it.section == "policies") {
         policies::declare(node, namespace, &inventory, &mut items, report);
     }
+    for Block { namespace, node, .. } in blocks.iter().filter(|it| it.section == "moved") {
+        moves::declare(node, namespace, &items, &mut settings.moved, report);
+    }
     removal::check(&removals, &items, report);
     settings.items = items.0.into_values().collect();
     settings.items.iter_mut().flat_map(|it| it.fields.values_mut()).for_each(|value| {
         value.sort_all_objects();
     });
     settings.remove = removals.into_keys().collect();
+    if !exemptions.external.is_empty() {
+        settings.unmanaged = &exemptions.external - &settings.external();
+    }
     (settings, exemptions)
 }
 
-fn drift(node: &Node, report: &mut Report) -> DriftMode {
-    match node.text(report) {
-        Some("enforce") => return DriftMode::Enforce,
-        Some("report") | None => {}
-        Some(other) => report.not_one_of(&node.origin, "drift mode", other, &["report", "enforce"]),
+fn option(name: &str, node: &Node, settings: &mut Settings, report: &mut Report) {
+    match (name, node.text(report)) {
+        (_, None) | ("drift", Some("report")) | ("undeclaredAccess", Some("warn")) => {}
+        ("drift", Some("enforce")) => settings.drift = DriftMode::Enforce,
+        ("drift", Some(other)) => {
+            report.not_one_of(&node.origin, "drift mode", other, &["report", "enforce"])
+        }
+        (_, Some("fail")) => settings.undeclared_access = UndeclaredAccess::Fail,
+        (_, Some(other)) => report.not_one_of(&node.origin, "value", other, &["warn", "fail"]),
     }
-    DriftMode::Report
 }
 
 fn namespaces(node: &Node, parent: &str, items: &mut Items, report: &mut Report) {

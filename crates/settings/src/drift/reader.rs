@@ -10,9 +10,9 @@ use vaultyard_model::port::server::CallError;
 use crate::api::Api;
 use crate::class::Class;
 use crate::mounts::Mounts;
-use crate::observe::{issuer_parts, referents};
+use crate::observe::{issuer_parts, referents, role_id_of};
 use crate::receipt::{MOUNT, Receipt, Store};
-use crate::{Address, Kind, SettingsError};
+use crate::{Address, Kind, SettingsError, identity};
 
 /// The policy that can read the managed items and nothing else.
 const READER: &str = "vaultyard-settings-reader";
@@ -86,7 +86,14 @@ fn policy(store: &Store, mounts: &Mounts) -> String {
         let common =
             ["sys/auth", "sys/mounts", "sys/policies/detailed/acl", "identity/group/name/+"];
         let own = common.into_iter().chain([own.as_str()]).map(|it| item.address.sibling(it));
-        paths.extend(own.chain(referents(item)).map(|it| it.to_string()));
+        let listed = |it: Address| {
+            identity::method_parts(&it.path).map_or(it.clone(), |parts| it.sibling(parts.0))
+        };
+        paths.extend(
+            own.chain(referents(item))
+                .chain(role_id_of(item, mounts))
+                .map(|it| listed(it).to_string()),
+        );
     }
     let rule = |path: String| (path, json!({"capabilities": ["read", "list", "sudo"]}));
     json!({"path": paths.into_iter().map(rule).collect::<Value>()}).to_string()

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::class::Stage;
+use crate::class::{Class, Stage};
 use crate::observe::referents;
 use crate::plan::{Step, StepKind};
-use crate::{Address, Fields, Item, Kind};
+use crate::{Address, Item, Kind};
 
 /// The maximum batch size. It bounds the work repeated after a crash, and the requests pending during an outage.
 const BATCH: usize = 1_000;
@@ -18,6 +18,12 @@ pub(super) fn batches(steps: Vec<Step>) -> Vec<Vec<Step>> {
         let stage = step.class.stage(&step.item);
         let is_deletion = matches!(step.operation, StepKind::Delete | StepKind::Forget);
         let (phase, position) = match (is_deletion, stage) {
+            // An alias must be free before another group or entity can have it.
+            _ if step.operation == StepKind::Delete
+                && (step.item.kind == Kind::GroupAlias || step.class == Class::Alias) =>
+            {
+                (0, (0, 0))
+            }
             (true, Stage::Quotas) => (0, (0, 0)),
             (false, Stage::Quotas) => (3, (0, 0)),
             (false, _) => (1, (stage as isize, depth)),
@@ -81,5 +87,5 @@ pub(super) fn signer(item: &Item) -> Option<Address> {
 /// Returns an item inside a namespace, which stands for that namespace.
 pub(super) fn inside(namespace: &Item) -> Item {
     let path = namespace.address.sibling(namespace.name()).to_string();
-    Item::new(Address::new(&path, "sys"), Kind::Path, Fields::new())
+    Item::at(Address::new(&path, "sys"))
 }

@@ -1,71 +1,47 @@
-//! Decides which fields a step sends.
+//! Builds the body of a step's request.
 
 use serde_json::{Value, json};
 
 use crate::class::Class;
 use crate::compare::is_empty;
-use crate::mounts::flatten;
-use crate::plan::{Step, StepKind};
-use crate::reference::has_secret;
-use crate::{Fields, Kind, Plan, Secrets};
+use crate::mounts::{flatten, writable};
+use crate::plan::{Step, StepKind, Work};
+use crate::{Fields, Kind, Secrets};
 
 /// Returns the flattened fields to send, with their references resolved.
-///
-/// All declared fields are sent, because some endpoints replace the whole object. The others merge, so a field that
-/// left the document is sent with its default, and an undeclared one that drifted with its recorded value.
-pub(super) fn fields(step: &Step, plan: &Plan, secrets: &Secrets) -> Result<Fields, String> {
-    let Step { item, class, operation, changed, drifted, .. } = step;
-    let declared = flatten(item.kind, &item.fields);
-    let schema = plan.schemas.fields(item, &plan.live.mounts);
-    let recorded = plan.store.receipts.get(&item.address).and_then(|it| it.observed.as_ref());
-    let mut fields = Fields::new();
-    for name in changed.union(drifted).filter(|name| !declared.contains_key(*name)) {
-        // `policies` and `token_policies` are one setting, and the reset of one would override the other.
-        let twin =
-            name.strip_prefix("token_").map_or_else(|| format!("token_{name}"), str::to_owned);
-        let restored = recorded
-            .and_then(|it| it.get(name))
-            .filter(|it| !changed.contains(name) && !is_empty(it));
-        let is_unset_ttl = |it: &&Value| item.mount_path().is_some() && **it == json!(0);
-        let reset = schema
-            .get(name)
-            .cloned()
-            .or_else(|| (*class == Class::Connection).then(|| zero(recorded, name)));
-        // An empty password would be refused, or break a connection whose password only the server knows.
-        let is_password = name == "password";
-        if !declared.contains_key(&twin) && !class.is_immutable(item.kind, name) && !is_password {
-            fields.extend(
-                restored
-                    .filter(|it| !is_unset_ttl(it))
-                    .cloned()
-                    .or(reset)
-                    .map(|it| (name.clone(), it)),
-            );
-        }
+pub(super) fn fields(step: &Step, plan: &Work, secrets: &Secrets) -> Result<Fields, String> {
+    let Step { item, payload, source, .. } = step;
+    let mut fields = payload.resets.clone();
+    for (name, value) in
+        flatten(item.kind, &item.fields).iter().filter(|it| !payload.withheld.contains(it.0))
+    {
+        fields.insert(name.clone(), plan.live.resolve(item, value, secrets)?);
     }
-    for (name, value) in &declared {
-        // After `rotate-root`, sending the first password again would break the connection.
-        let is_rotated =
-            *class == Class::Connection && *operation == StepKind::Update && has_secret(value);
-        if !is_rotated || changed.contains(name) || drifted.contains(name) {
-            fields.insert(name.clone(), plan.live.resolve(item, value, secrets)?);
+    if let Some(live) = plan.live.items.get(source.as_ref().unwrap_or(&item.address)) {
+        for name in &payload.carried {
+            match (live.get(name), name.strip_prefix("data."), fields.get_mut("data")) {
+                // An empty list is returned as null, which a write takes for the default.
+                (Some(Value::Null), ..) if step.class != Class::Data => {
+                    drop(fields.insert(name.clone(), json!([])))
+                }
+                (Some(value), ..) if step.class != Class::Data => {
+                    drop(fields.insert(name.clone(), writable(name, value)))
+                }
+                (Some(value), ..) => drop(fields.insert(name.clone(), value.clone())),
+                (None, Some(key), Some(Value::Object(data))) => {
+                    drop(data.insert(key.to_owned(), live["data"][key].clone()))
+                }
+                _ => {}
+            }
         }
     }
     if plan.options.rehearsal {
+        let schema = plan.schemas.fields(item, &plan.live.mounts);
         let offline = [("verify_connection", false), ("skip_jwks_validation", true)];
         let supported = offline.into_iter().filter(|(name, _)| schema.contains_key(*name));
         fields.extend(supported.map(|(name, value)| (name.to_owned(), json!(value))));
     }
     Ok(fields)
-}
-
-/// Returns the zero value for a field of a database plugin, which has no schema.
-fn zero(recorded: Option<&Fields>, name: &str) -> Value {
-    match recorded.and_then(|it| it.get(name)) {
-        Some(Value::Bool(_)) => json!(false),
-        Some(Value::Number(_)) => json!(0),
-        _ => json!(""),
-    }
 }
 
 /// Returns whether executing a step with these fields makes the server contact an external system.

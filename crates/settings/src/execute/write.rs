@@ -10,8 +10,9 @@ use crate::api::{Api, Operation, is_path_in_use, is_transient, was_not_executed}
 use crate::class::Class;
 use crate::compare::text;
 use crate::mounts::{TUNE, nest};
-use crate::plan::{Step, StepKind};
-use crate::{Address, Fields, Item, Kind, Plan, Secrets};
+use crate::observe::referents;
+use crate::plan::{Ending, Step, StepKind, Work, undeclared};
+use crate::{Address, Fields, Item, Kind, Secrets, identity};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const NAMESPACE_POLLS: usize = 300;
@@ -47,7 +48,7 @@ impl Failure {
 
 pub(super) struct Writer<'a> {
     pub(super) api: &'a dyn Api,
-    pub(super) plan: &'a Plan,
+    pub(super) plan: &'a Work,
     pub(super) secrets: &'a Secrets,
 }
 
@@ -64,7 +65,10 @@ impl Writer<'_> {
         }
         let response = match step.operation {
             StepKind::Delete => self.delete(step).await?,
-            _ => self.write(step, fields).await?,
+            _ => match self.write(step, fields).await {
+                Err(Failure::Refused(_)) if step.ending == Some(Ending::Reset) => stays(),
+                response => response?,
+            },
         };
         let warnings =
             response["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str);
@@ -81,16 +85,23 @@ impl Writer<'_> {
         Ok(match (item.kind, class) {
             (Kind::AuthMethod | Kind::Engine, _) => self.mount(step, fields).await?,
             (Kind::Issuer, _) => issuer::write(api, item, fields, is_new).await?,
-            (Kind::GroupAlias, _) => {
-                let group = address.sibling(format!("{}{}", Kind::Group.prefix(), item.name()));
+            (Kind::GroupAlias, _) | (_, Class::Alias) => {
+                let owner = referents(item).pop().unwrap_or_default();
                 let missing =
-                    || Failure::NotSent(format!("not attempted, because {group} does not exist"));
-                fields.insert(
-                    "canonical_id".into(),
-                    self.plan.live.id(&group).ok_or_else(missing)?.into(),
-                );
-                fields.extend(self.plan.live.id(address).map(|id| ("id".into(), id.into())));
-                api.write(&address.sibling("identity/group-alias"), &json!(fields)).await?
+                    || Failure::NotSent(format!("not attempted, because {owner} does not exist"));
+                fields
+                    .entry("canonical_id".into())
+                    .or_insert(self.plan.live.id(&owner).ok_or_else(missing)?.into());
+                let collection =
+                    address.sibling(Vec::from_iter(address.path.split('/').take(2)).join("/"));
+                api.write(&self.by_id(step).unwrap_or(collection), &json!(fields)).await?
+            }
+            (_, Class::MfaMethod)
+                if let Some((collection, name)) = identity::method_parts(&address.path) =>
+            {
+                fields.extend(is_new.then(|| ("method_name".into(), name.into())));
+                api.write(&self.by_id(step).unwrap_or(address.sibling(collection)), &json!(fields))
+                    .await?
             }
             (Kind::Once, _) => api.write_once(address, &json!(fields)).await?,
             (_, Class::Generated) if is_new => api.write_once(address, &json!(fields)).await?,
@@ -140,22 +151,18 @@ impl Writer<'_> {
 
     async fn delete(&self, step: &Step) -> Result<Value, Failure> {
         let (Step { item, class, .. }, api) = (step, self.api);
-        let address = match (item.kind, self.plan.live.id(&item.address)) {
-            (Kind::Issuer, _) => return Ok(issuer::delete(api, &item.address).await?),
-            // Deleting a tuning path would disable a mount of that name.
-            _ if item.kind == Kind::Path && item.address.path.ends_with("/tune") => {
-                return self.reset(item).await;
-            }
-            (Kind::GroupAlias, Some(id)) => {
-                item.address.sibling(format!("identity/group-alias/id/{id}"))
-            }
-            _ => item.address.clone(),
-        };
+        if item.kind == Kind::Issuer {
+            return Ok(issuer::delete(api, &item.address).await?);
+        }
+        if let Some((record, fields)) = undeclared::before_deletion(step, self.plan) {
+            api.write(&record, &fields).await?;
+        }
+        let address = self.by_id(step).unwrap_or_else(|| item.address.clone());
         if *class == Class::TransitKey {
             api.write(&child(&address, "config"), &json!({"deletion_allowed": true})).await?;
         }
         match api.data(Operation::Delete, &address).await {
-            Err(CallError::Refused { status: 405, .. }) => self.reset(item).await,
+            Err(CallError::Refused { status: 405, .. }) => Ok(stays()),
             Err(CallError::Refused { status, mut errors })
                 if errors.iter().any(|it| it.contains("failed to revoke")) =>
             {
@@ -181,25 +188,19 @@ impl Writer<'_> {
         Err(Failure::NotSent("the server is still deleting it".to_owned()))
     }
 
-    /// Resets the declared fields of a path that cannot be deleted, such as most configurations.
-    async fn reset(&self, item: &Item) -> Result<Value, Failure> {
-        let mut fields = self.plan.schemas.fields(item, &self.plan.live.mounts);
-        fields.retain(|name, _| item.fields.contains_key(name));
-        // Without a readable state, a "default" could be an empty password or role ID.
-        let is_readable = self.plan.live.items.contains_key(&item.address);
-        let result = if is_readable {
-            Some(self.api.write(&item.address, &json!(fields)).await)
-        } else {
-            None
+    /// Returns the address of an existing item that the server knows only by its ID.
+    fn by_id(&self, Step { item, class, .. }: &Step) -> Option<Address> {
+        let collection = match (item.kind, class) {
+            (Kind::GroupAlias, _) => "identity/group-alias/id",
+            (_, Class::Alias) => "identity/entity-alias/id",
+            _ => identity::method_parts(&item.address.path)?.0,
         };
-        match result {
-            Some(Ok(response)) => Ok(response),
-            Some(Err(error)) if is_transient(&error) => Err(error.into()),
-            _ => Ok(
-                json!({"warnings": ["the server ignores its deletion, so it keeps its values and is no longer managed"]}),
-            ),
-        }
+        Some(item.address.sibling(format!("{collection}/{}", self.plan.live.id(&item.address)?)))
     }
+}
+
+fn stays() -> Value {
+    json!({"warnings": ["the server ignores its deletion, so it keeps its values and is no longer managed"]})
 }
 
 fn child(address: &Address, name: &str) -> Address {

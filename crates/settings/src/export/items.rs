@@ -66,7 +66,7 @@ fn group(fields: &Value) -> Vec<(&'static str, Value)> {
     let members = |field: &str| {
         let names = references(fields.get(field)?).into_iter().filter_map(|member| match member {
             Reference::Group(name) | Reference::Entity(name) => Some(name),
-            Reference::Secret(_) | Reference::Accessor(_) => None,
+            _ => None,
         });
         Some(names.collect())
     };

@@ -63,7 +63,8 @@ fn fits_block(text: &str) -> bool {
     let body = text.strip_suffix('\n').unwrap_or(text);
     text.contains('\n')
         && !body.is_empty()
-        && body.trim() == body
+        && body.trim() == body.trim_start_matches('\n')
+        && !body.trim().is_empty()
         && body.chars().all(|c| matches!(c, '\n' | '\t') || !needs_escape(c))
 }
 

@@ -3,12 +3,13 @@
 use serde_json::{Value, json};
 
 use crate::class::Class;
-use crate::compare::{is_empty, satisfies};
-use crate::mounts::{TUNE, flatten, nest};
+use crate::compare::{is_empty, satisfies, twin};
+use crate::lint::secrets::unreturned_secrets;
+use crate::mounts::{TUNE, flatten, nest, writable};
 use crate::observe::Live;
 use crate::receipt::{Receipt, Store, is_sensitive};
 use crate::schema::Schemas;
-use crate::{Address, Fields, Item, Kind};
+use crate::{Address, Fields, Item, Kind, identity};
 
 /// Returns a managed item's declaration, including its secret references, with later changes applied.
 pub(super) fn as_declared(receipt: &Receipt, live: &Live, store: &Store) -> Option<Item> {
@@ -42,16 +43,18 @@ pub(super) fn declarable(
     let (current, schema) = (live.items.get(address)?, schemas.fields(item, &live.mounts));
     let deprecated = schemas.deprecated(item, &live.mounts);
     let is_external = current.get("type") == Some(&json!("external"));
-    if address.path.starts_with("identity/entity/")
-        && !address.path.contains("/entity_")
-        && current.get("aliases").is_some_and(|it| !is_empty(it))
-    {
-        warnings
-            .push(format!("the aliases of {address} are not exported; they are left unchanged"));
+    let password = (class == Class::Connection && current.contains_key("username"))
+        .then(|| "password".to_owned());
+    for name in unreturned_secrets(&schema, current).chain(&password) {
+        warnings.push(format!("{name} of {address} is not exported, because the server does not return it; if it is set, declare it as $(secret NAME)"));
     }
     let mut fields = Fields::new();
     for (name, value) in current {
         let is_declarable = match (item.kind, name.as_str()) {
+            (Kind::Policy, "expiration") => {
+                warnings.push(format!("the expiration of {address} is not exported"));
+                false
+            }
             (Kind::Policy, name) => name == "policy",
             (Kind::GroupAlias, name) => name == "name" || name == "mount_accessor",
             (Kind::Group, "member_entity_ids") => !is_external,
@@ -59,7 +62,8 @@ pub(super) fn declarable(
             (_, "id" | "name") => false,
             (_, name) => {
                 (schema.contains_key(name) || class == Class::Connection)
-                    && !deprecated.iter().any(|it| it == name)
+                    && !(deprecated.iter().any(|it| it == name)
+                        && (current.contains_key(&twin(name)) || name.ends_with("_list")))
             }
         };
         let default = schema.get(name).unwrap_or(&Value::Null);
@@ -68,7 +72,7 @@ pub(super) fn declarable(
         if !is_declarable
             || is_derived(class, name, value)
             || is_unset
-            || (satisfies(default, value) && name != "type")
+            || (satisfies(default, value) && name != "type" && name != "hmac")
         {
             continue;
         }
@@ -79,7 +83,7 @@ pub(super) fn declarable(
         if is_sensitive(item, class, name, value) {
             warnings.push(format!("{name} of {address} is a secret; declare it as $(secret NAME)"));
         } else {
-            fields.insert(name.clone(), live.unresolve(&address.namespace, value));
+            fields.insert(name.clone(), live.unresolve(&address.namespace, &writable(name, value)));
         }
     }
     let name = address.path.rsplit('/').next().unwrap_or_default();
@@ -88,11 +92,38 @@ pub(super) fn declarable(
         && ["default", "allow_all"].contains(&name))
         || (address.path.starts_with("identity/entity/")
             && name.starts_with("entity_")
-            && !fields.contains_key("policies"))
+            && !fields.contains_key("policies")
+            && !fields.contains_key("disabled"))
         || (item.kind == Kind::Path
             && fields.is_empty()
+            && !address.path.starts_with(identity::ENTITIES)
             && (class == Class::Configuration || address.path.contains("/config")));
     (!is_stock).then(|| if item.mount_path().is_some() { nest(fields) } else { fields })
+}
+
+/// Returns the aliases of an entity. Those of AppRoles are their role IDs, which are not exported.
+pub(super) fn aliases(entity: &Item, live: &Live) -> Vec<Item> {
+    let fields = live
+        .items
+        .get(&entity.address)
+        .filter(|_| entity.address.path.starts_with(identity::ENTITIES));
+    let (aliases, namespace) =
+        (fields.and_then(|it| it.get("aliases")?.as_array()), &entity.address.namespace);
+    let item = |alias: &Value| {
+        let method = live.mounts.with_accessor(namespace, alias["mount_accessor"].as_str()?)?;
+        let names = ["name", "mount_accessor", "custom_metadata"]
+            .into_iter()
+            .filter(|it| !is_empty(&alias[it]));
+        let fields =
+            names.map(|it| (it.to_owned(), live.unresolve(namespace, &alias[it]))).collect();
+        Some(Item::new(identity::alias_address(&entity.address, method), Kind::Path, fields))
+    };
+    aliases
+        .into_iter()
+        .flatten()
+        .filter(|it| it["mount_type"] != "approle")
+        .filter_map(item)
+        .collect()
 }
 
 /// Returns whether the server derives a field from state that another cluster does not have, and refuses it there.

@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{Address, Item, Kind};
 
 /// The lists of the section `external`, and the prefix of the paths that each one names.
-pub(crate) const EXTERNAL: [(&str, &str); 6] = [
+pub(crate) const EXTERNAL: [(&str, &str); 7] = [
     ("policies", "sys/policies/acl/"),
     ("auth", "sys/auth/"),
     ("engines", "sys/mounts/"),
     ("groups", "identity/group/name/"),
     ("entities", "identity/entity/name/"),
+    ("namespaces", "sys/namespaces/"),
     ("paths", ""),
 ];
 

@@ -91,7 +91,9 @@ pub(crate) fn refusal(item: &Item, inventory: &Inventory<'_>) -> Option<(String,
     let Address { namespace, path } = &item.address;
     let is_plain = item.kind.prefix().is_empty();
     let section = SECTIONS.iter().find(|(pattern, _)| covers(pattern, path));
-    if let Some((_, section)) = section.filter(|_| is_plain && path != TOKEN_TUNING) {
+    if let Some((_, section)) =
+        section.filter(|_| is_plain && path != TOKEN_TUNING && !covers("sys/auth/cert", path))
+    {
         return refuse(
             "another section manages this path",
             &format!("use the section `{section}`"),

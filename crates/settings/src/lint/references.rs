@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::inventory::{EXTERNAL, Inventory, canonical, mount_address};
 use crate::document::report::Report;
 use crate::reference::{Reference, references};
-use crate::{Address, Diagnostic, Item, Kind};
+use crate::{Address, Diagnostic, Item, Kind, identity};
 
 /// The fields that attach policies to a token.
 const POLICY_FIELDS: [&str; 3] = ["policies", "token_policies", "allowed_policies"];
@@ -77,6 +77,7 @@ pub(crate) fn dangling<'a>(item: &'a Item, inventory: &Inventory<'_>) -> Vec<Dan
                 }
                 Reference::Group(name) => require(field, "group", Kind::Group.prefix(), name),
                 Reference::Entity(name) => require(field, "entity", "identity/entity/name/", name),
+                Reference::Mfa(name) => require(field, "MFA method", identity::METHODS, name),
                 Reference::Secret(_) => {}
             }
         }
@@ -86,6 +87,9 @@ pub(crate) fn dangling<'a>(item: &'a Item, inventory: &Inventory<'_>) -> Vec<Dan
     }
     if let (Some(mount), Some("database"), Some(name)) = (mount, engine, item.text("db_name")) {
         require("db_name", "database connection", &format!("{}/config/", mount.path), name);
+    }
+    if let Some((entity, _)) = identity::alias_parts(path) {
+        require("", "entity", identity::ENTITIES, entity);
     }
     if let Some((mount, name)) = signer(item) {
         require("signedBy", "issuer", &format!("{mount}/issuer/"), name);

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::Live;
 use crate::reference::{Reference, escape, references, resolve};
-use crate::{Address, Fields, Item, Kind, Secrets};
+use crate::{Address, Fields, Item, Kind, Secrets, identity};
 
 impl Live {
     /// Turns the accessors and IDs in a value back into references.
@@ -36,6 +36,7 @@ impl Live {
     /// Adds an item, and records its ID if it is a group or an entity.
     pub(crate) fn insert(&mut self, address: &Address, fields: Fields) {
         let parts = address.path.strip_prefix("identity/").and_then(|it| it.split_once("/name/"));
+        let parts = parts.or(address.path.strip_prefix(identity::METHODS).map(|it| ("mfa", it)));
         if let (Some((kind, name)), Some(Value::String(id))) = (parts, fields.get("id")) {
             self.references.insert(id.clone(), format!("$({kind} {name})"));
         }
@@ -58,11 +59,12 @@ impl Live {
         secrets: &Secrets,
     ) -> Result<Value, String> {
         resolve(value, &mut |reference| {
-            let id = || self.id(&referent(item, reference)?);
+            let id = || self.id(&reference.address(&item.address)?);
             let (found, noun, name) = match reference {
                 Reference::Secret(name) => (secrets.get(name), "secret", name),
                 Reference::Group(name) => (id(), "group", name),
                 Reference::Entity(name) => (id(), "entity", name),
+                Reference::Mfa(name) => (id(), "MFA method", name),
                 Reference::Accessor(path) => {
                     let mount = self.mounts.0.get(&item.address.sibling(format!("auth/{path}")));
                     (mount.and_then(|it| it.accessor.as_deref()), "auth method", path)
@@ -73,24 +75,14 @@ impl Live {
     }
 }
 
-/// Returns the address of the group or entity that a reference names.
-fn referent(item: &Item, reference: Reference<'_>) -> Option<Address> {
-    match reference {
-        Reference::Group(name) => Some(item.address.sibling(format!("identity/group/name/{name}"))),
-        Reference::Entity(name) => {
-            Some(item.address.sibling(format!("identity/entity/name/{name}")))
-        }
-        Reference::Secret(_) | Reference::Accessor(_) => None,
-    }
-}
-
-/// Returns the groups and entities whose IDs an item needs.
+/// Returns the objects whose IDs an item needs. The owner of an alias comes last.
 pub(crate) fn referents(item: &Item) -> Vec<Address> {
     let own = (item.kind == Kind::GroupAlias).then(|| Reference::Group(item.name()));
+    let own = own.or(identity::alias_parts(&item.address.path).map(|it| Reference::Entity(it.0)));
     item.fields
         .values()
         .flat_map(references)
         .chain(own)
-        .filter_map(|it| referent(item, it))
+        .filter_map(|it| it.address(&item.address))
         .collect()
 }

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{Options, Step, StepKind};
+use super::{Options, Payload, Step, StepKind};
 use crate::class::Class;
 use crate::compare::satisfies;
-use crate::mounts::flatten;
+use crate::mounts::{flatten, writable};
 use crate::observe::Live;
 use crate::receipt::{Receipt, Store};
 use crate::reference::has_secret;
-use crate::{Address, Fields, Item, Kind, Secrets, Settings};
+use crate::{Address, Fields, Item, Kind, Move, Secrets, Settings};
 
 /// The inputs of a plan.
 pub(super) struct State<'a> {
@@ -20,6 +20,7 @@ pub(super) struct State<'a> {
     pub(super) live: &'a Live,
     pub(super) secrets: &'a Secrets,
     pub(super) options: Options,
+    pub(super) moves: &'a [Move],
 }
 
 #[derive(Default)]
@@ -27,6 +28,8 @@ pub(super) struct Decisions {
     pub(super) steps: Vec<Step>,
     /// The undeclared items that are retained because they hold data.
     pub(super) kept: Vec<Address>,
+    /// The undeclared items that stay as they are and are no longer managed, each with the reason.
+    pub(super) released: Vec<String>,
     pub(super) warnings: Vec<String>,
 }
 
@@ -60,19 +63,26 @@ impl State<'_> {
                 ));
                 return Some(step(StepKind::Record));
             }
+            if receipt.is_some_and(|it| it.item.fields != item.fields) {
+                warnings.push(format!(
+                    "{address} has already run, so the change of its fields has no effect"
+                ));
+            }
             return receipt.is_none().then(|| step(StepKind::Create));
         }
         let step = match (receipt.filter(|it| !it.pending), live) {
             (Some(receipt), live) if live.is_some() || receipt.observed.is_none() => {
-                let drifted =
+                let mut drifted =
                     live.map(|live| receipt.drifted(live, &self.store.key)).unwrap_or_default();
+                // A role ID is read only while it is declared.
+                drifted.retain(|it| it != "role_id" || item.fields.contains_key(it));
                 let changed = self.changed(item, receipt);
                 let ignored = receipt.ignored.difference(&changed);
                 warnings.extend(ignored.map(|field| {
                     format!("the server ignored the last write of {field} in {address}")
                 }));
                 if changed.is_empty() && drifted.is_empty() {
-                    return None;
+                    return (*item != receipt.item).then(|| step(StepKind::Record));
                 }
                 // The document may only respell a value, or follow a manual change.
                 let declared = flatten(item.kind, &item.fields);
@@ -85,7 +95,9 @@ impl State<'_> {
             }
             (_, None) => {
                 let is_lost = self.store.receipts.get(address).is_some_and(|it| !it.pending);
-                Step { is_lost, ..step(StepKind::Create) }
+                let source =
+                    self.moves.iter().find(|it| it.to == *address).map(|it| it.from.clone());
+                Step { is_lost: is_lost && source.is_none(), source, ..step(StepKind::Create) }
             }
             (_, Some(live)) => {
                 let changed = self.unsatisfied(item, class, live);
@@ -106,14 +118,31 @@ impl State<'_> {
                 &flatten(item.kind, &item.fields),
             );
         }
-        for (name, hash) in &receipt.sent {
-            let value =
-                item.fields.get(name).and_then(|it| self.live.resolve(item, it, self.secrets).ok());
-            if value.is_none_or(|it| self.store.key.hash(&item.address, name, &it) != *hash) {
+        // A reference can be renamed and keep its value, or get another value under the same name.
+        for (name, value) in item.fields.iter().filter(|(name, _)| receipt.sent.contains_key(*name))
+        {
+            if self.was_sent(item, receipt, name, value) {
+                changed.remove(name);
+            } else {
                 changed.insert(name.clone());
             }
         }
         changed
+    }
+
+    /// Returns whether a value with references resolves to what the last write sent in this field.
+    pub(super) fn was_sent(
+        &self,
+        item: &Item,
+        receipt: &Receipt,
+        name: &str,
+        value: &Value,
+    ) -> bool {
+        let hash = self
+            .live
+            .resolve(item, value, self.secrets)
+            .map(|it| receipt.hash(&self.store.key, name, &it));
+        hash.is_ok_and(|it| receipt.sent.get(name) == Some(&it))
     }
 
     fn has(&self, item: &Item, declared: &Value, live: &Value) -> bool {
@@ -123,11 +152,12 @@ impl State<'_> {
     /// Returns the declared fields that may differ from those of an existing item without a receipt.
     fn unsatisfied(&self, item: &Item, class: Class, live: &Fields) -> BTreeSet<String> {
         let is_satisfied = |name: &str, value: &Value| match live.get(name) {
-            Some(live) => self.has(item, value, live),
+            Some(live) => self.has(item, value, live) || writable(name, live) == *value,
             // The field is not returned. Writing it would replace a key, or a password that may have been rotated.
             None => {
                 class.is_immutable(item.kind, name)
                     || (class == Class::Connection && has_secret(value))
+                    || self.receipt(item).is_some_and(|it| self.was_sent(item, it, name, value))
             }
         };
         let fields = flatten(item.kind, &item.fields).into_iter();
@@ -143,6 +173,9 @@ pub(super) fn step(item: &Item, class: Class, operation: StepKind) -> Step {
         changed: BTreeSet::new(),
         drifted: BTreeSet::new(),
         is_lost: false,
+        source: None,
+        ending: None,
+        payload: Payload::default(),
     }
 }
 

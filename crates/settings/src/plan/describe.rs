@@ -1,200 +1,164 @@
 //! Builds human-readable descriptions of steps. They never contain secrets.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::decide::{Decisions, State, differing};
-use super::{Step, StepKind, parents};
+use super::change::{created, deleted, moved, updated};
+use super::decide::{Decisions, State};
+use super::{Ending, Step, StepKind};
+use crate::access::{self, Dependents, Directory};
 use crate::class::Class;
-use crate::mounts::{Mounts, flatten};
+use crate::lint::secrets::{is_literal_secret, is_secret_field};
+use crate::mounts::flatten;
 use crate::receipt::is_sensitive;
 use crate::summary::{Action, Change, FieldChange};
-use crate::{Fields, Item, Kind, Settings, Summary, access};
+use crate::{Kind, Summary};
 
-pub(super) fn summary(state: &State<'_>, decisions: &Decisions) -> Summary {
-    let mut steps: Vec<_> = decisions.steps.iter().collect();
-    steps.sort_by_key(|step| step.class.stage(&step.item));
-    let changes: Vec<_> = steps.into_iter().filter_map(|step| describe(state, step)).collect();
+const SENSITIVE: &str = "(sensitive)";
+
+pub(super) fn summary(
+    state: &State<'_>,
+    decisions: &Decisions,
+    before: &Directory,
+    after: &Directory,
+) -> Summary {
     let is_adopted =
         |step: &&Step| step.operation == StepKind::Record && state.receipt(&step.item).is_none();
-    Summary {
-        access: if changes.is_empty() {
-            Vec::new()
-        } else {
-            access::changes(&before(state, decisions), state.settings)
-        },
-        changes,
+    let mut summary = Summary {
+        changes: state.moves.iter().filter(|it| it.is_rename()).map(moved).collect(),
+        access: Vec::new(),
         adopted: decisions.steps.iter().filter(is_adopted).count(),
         kept: decisions.kept.iter().map(|it| it.removal_name()).collect(),
+        released: decisions.released.clone(),
         warnings: decisions.warnings.clone(),
-    }
-}
-
-fn describe(state: &State<'_>, step: &Step) -> Option<Change> {
-    let Step { item, class, .. } = step;
-    let receipt = state.receipt(item);
-    let recorded = receipt.filter(|it| !it.pending);
-    let declared = flatten(item.kind, &item.fields);
-    let mut change = match step.operation {
-        StepKind::Record | StepKind::Forget => return None,
-        StepKind::Create => created(item, *class),
-        StepKind::Delete => deleted(item, *class),
-        StepKind::Update => {
-            let former = recorded.map(|it| flatten(item.kind, &it.item.fields));
-            let field = |name: &String| {
-                let restored = recorded
-                    .and_then(|it| it.observed.as_ref()?.get(name))
-                    .filter(|_| !step.changed.contains(name));
-                let before = match &former {
-                    Some(former) if !step.drifted.contains(name) => former.get(name).cloned(),
-                    _ => live_value(state, step, name),
-                };
-                FieldChange {
-                    name: name.clone(),
-                    before,
-                    after: declared.get(name).or(restored).cloned(),
-                }
-            };
-            updated(item, *class, step.changed.union(&step.drifted).map(field).collect())
-        }
     };
-    change.drift = !step.drifted.is_empty() || step.is_lost;
-    if step.operation == StepKind::Update && receipt.is_none() {
-        change.note = Some("was created outside Vaultyard, and is managed from now on".to_owned());
-    } else if step.is_lost && class.holds_data(item.kind) {
-        change.note = Some("is created again, without its former data".to_owned());
+    let mut steps: Vec<_> = decisions.steps.iter().filter(|it| it.writes()).collect();
+    if !steps.is_empty() {
+        steps.sort_by_key(|step| step.class.stage(&step.item));
+        let dependents = Dependents::new(before, after);
+        summary.changes.extend(steps.into_iter().map(|step| describe(state, step, &dependents)));
+        summary.access = access::changes(before, after);
     }
-    Some(change)
-}
-
-/// Returns the value that a field has in the server, in the form of a document.
-fn live_value(state: &State<'_>, step: &Step, name: &str) -> Option<Value> {
-    let value = state.live.items.get(&step.item.address)?.get(name)?;
-    Some(match value {
-        _ if is_sensitive(&step.item, step.class, name, value) => json!("(sensitive)"),
-        _ => state.live.unresolve(&step.item.address.namespace, value),
-    })
-}
-
-/// Returns the current server state of the declared and previously declared items.
-fn before(state: &State<'_>, decisions: &Decisions) -> Settings {
-    let mut items: BTreeMap<_, _> =
-        state.settings.items.iter().map(|it| (&it.address, it.clone())).collect();
-    for step @ Step { item, .. } in &decisions.steps {
-        let recorded = state.receipt(item).filter(|it| !it.pending);
-        let mut current = recorded.map_or(item, |it| &it.item).clone();
-        match step.operation {
-            StepKind::Create | StepKind::Forget => drop(items.remove(&item.address)),
-            _ => {
-                for name in if recorded.is_some() { &step.drifted } else { &step.changed } {
-                    current
-                        .fields
-                        .insert(name.clone(), live_value(state, step, name).unwrap_or_default());
-                }
-                items.insert(&item.address, current);
-            }
-        }
-    }
-    Settings { items: items.into_values().collect(), ..Settings::default() }
-}
-
-/// Describes the difference between two documents, without a cluster.
-pub fn preview(before: &Settings, after: &Settings) -> Summary {
-    let mounts = Mounts::declared(before.items.iter().chain(&after.items));
-    let former: BTreeMap<_, _> = before.items.iter().map(|item| (&item.address, item)).collect();
-    let mut summary = Summary { access: access::changes(before, after), ..Summary::default() };
-    let mut items: Vec<_> = after.items.iter().collect();
-    items.sort_by_cached_key(|item| Class::for_item(item, &mounts).stage(item));
-    for item in items {
-        let class = Class::for_item(item, &mounts);
-        summary.changes.extend(match former.get(&item.address) {
-            None => Some(created(item, class)),
-            Some(former) if *former == item || item.kind == Kind::Once => None,
-            Some(former) => {
-                let (before, after) =
-                    (flatten(item.kind, &former.fields), flatten(item.kind, &item.fields));
-                Some(updated(item, class, field_changes(&before, &after)))
-            }
-        });
-    }
-    let declared: BTreeSet<_> = after.items.iter().map(|item| &item.address).collect();
-    for item in
-        before.items.iter().filter(|it| !declared.contains(&it.address) && it.kind != Kind::Once)
-    {
-        let class = Class::for_item(item, &mounts);
-        if parents(item, &mounts).iter().any(|it| after.remove.contains(it)) {
-            continue;
-        }
-        if !class.holds_data(item.kind) {
-            summary.changes.push(deleted(item, class));
-        } else if !after.remove.contains(&item.address) {
-            summary.kept.push(item.address.removal_name());
-        }
-    }
-    // An item that holds data may have left the document in an earlier release.
-    for address in after.remove.difference(&before.remove) {
-        let item = former.get(address).map_or_else(
-            || Item::new(address.clone(), Kind::Issuer, Fields::new()),
-            |it| (*it).clone(),
-        );
-        let class = Class::for_item(&item, &mounts);
-        summary.changes.extend(class.holds_data(item.kind).then(|| deleted(&item, class)));
+    for step in state.moves.iter().filter(|it| it.from.path.starts_with(Kind::Engine.prefix())) {
+        summary.access.extend(access::moved(step, before, after));
     }
     summary
 }
 
-fn field_changes(before: &Fields, after: &Fields) -> Vec<FieldChange> {
-    let change = |name| FieldChange {
-        before: before.get(&name).cloned(),
-        after: after.get(&name).cloned(),
-        name,
+fn describe(state: &State<'_>, step: &Step, dependents: &Dependents<'_>) -> Change {
+    let Step { item, class, payload, .. } = step;
+    let mut change = match step.operation {
+        StepKind::Create => created(item, *class),
+        StepKind::Delete => Change {
+            consequences: dependents.of_deletion(item),
+            ..deleted(item, *class, &state.live.mounts)
+        },
+        _ => updated(item, *class, fields(state, step)),
     };
-    differing(before, after).into_iter().map(change).collect()
+    change.drift = !step.drifted.is_empty() || step.is_lost;
+    change.note = note(state, step).map(str::to_owned);
+    change.from = step.source.as_ref().map(ToString::to_string);
+    if step.operation == StepKind::Create {
+        let restored = |(name, it): (&String, &Value)| FieldChange {
+            name: name.clone(),
+            before: None,
+            after: Some(it.clone()),
+        };
+        change.fields.extend(payload.resets.iter().map(restored));
+        let copied = |name: &String| FieldChange {
+            name: name.clone(),
+            before: None,
+            after: live_value(state, step, name),
+        };
+        change.fields.extend(payload.carried.iter().map(copied));
+    }
+    if step.ending == Some(Ending::Reset) {
+        change.action = Action::Delete;
+    }
+    if *class == Class::Alias && step.source.is_some() {
+        change.consequences.push("the policies, groups, metadata and MFA enrolments of its former entity no longer apply to it".to_owned());
+    }
+    for name in &payload.resent {
+        change.consequences.push(format!("{name} is sent again, because a write replaces the whole object; this undoes any rotation"));
+    }
+    for name in payload.lost.iter().filter(|it| is_secret_field(it)) {
+        change.consequences.push(format!("{name} is lost, because the server neither keeps nor returns it; declare it as $(secret NAME)"));
+    }
+    let overwritten =
+        change.fields.iter().filter(|it| it.before.as_ref().is_some_and(|it| it == SENSITIVE));
+    let overwritten = Vec::from_iter(overwritten.map(|it| it.name.as_str())).join(", ");
+    if !overwritten.is_empty() {
+        change.irreversible.get_or_insert(format!("overwrites {overwritten}"));
+    }
+    change
 }
 
-fn change(
-    item: &Item,
-    action: Action,
-    fields: Vec<FieldChange>,
-    irreversible: Option<&str>,
-) -> Change {
-    let (path, irreversible) = (item.address.to_string(), irreversible.map(str::to_owned));
-    Change { path, action, fields, drift: false, note: None, irreversible }
-}
-
-fn created(item: &Item, class: Class) -> Change {
-    let fields = field_changes(&Fields::new(), &flatten(item.kind, &item.fields));
-    match (item.kind, class) {
-        (Kind::Once, _) => change(item, Action::Run, fields, Some("runs once")),
-        (_, Class::ExternalAccount) => {
-            change(item, Action::Create, fields, Some("changes the account's credentials"))
+fn note(state: &State<'_>, step: &Step) -> Option<&'static str> {
+    let receipt = state.receipt(&step.item);
+    Some(match (step.operation, step.ending) {
+        (_, Some(Ending::Reset)) => "cannot be deleted, so these fields are reset",
+        (_, Some(Ending::Restore)) => "gets the values that it had before Vaultyard managed it",
+        (StepKind::Update, _) if receipt.is_none() => {
+            "was created outside Vaultyard, and is managed from now on"
         }
-        _ => change(item, Action::Create, fields, None),
+        (StepKind::Delete, _) if state.moves.iter().any(|it| it.from == step.item.address) => {
+            "after it is copied, because the server cannot rename it"
+        }
+        (StepKind::Delete, _)
+            if step.class == Class::Dependent && step.item.address.path.starts_with("auth/") =>
+        {
+            "resets this part of its role"
+        }
+        (StepKind::Delete, _) if receipt.is_some_and(|it| it.adopted) => {
+            "was created outside Vaultyard; to keep it, list it in `external`"
+        }
+        _ if step.is_lost && step.class.holds_data(step.item.kind) => {
+            "is created again, without its former data"
+        }
+        _ => return None,
+    })
+}
+
+fn fields(state: &State<'_>, step: &Step) -> Vec<FieldChange> {
+    let Step { item, changed, drifted, payload, .. } = step;
+    let (declared, receipt) = (flatten(item.kind, &item.fields), state.receipt(item));
+    let former = receipt
+        .filter(|it| !it.pending)
+        .map(|it| flatten(item.kind, &it.item.fields))
+        .unwrap_or_default();
+    let field = |name: &String| {
+        let recorded = former.get(name).filter(|it| {
+            !drifted.contains(name) && step.ending.is_none() && !is_literal_secret(name, it)
+        });
+        let is_default = changed.contains(name)
+            && !state.options.rollback
+            && step.ending != Some(Ending::Restore);
+        let restored =
+            payload.resets.get(name).filter(|_| !is_default).map(|it| shown(state, step, name, it));
+        let before = recorded.cloned().or_else(|| live_value(state, step, name));
+        FieldChange { name: name.clone(), before, after: declared.get(name).cloned().or(restored) }
+    };
+    changed
+        .union(drifted)
+        .chain(&payload.lost)
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .map(field)
+        .collect()
+}
+
+/// Returns the value that a field has in the server, in the form of a document.
+fn live_value(state: &State<'_>, step: &Step, name: &str) -> Option<Value> {
+    match state.live.items.get(step.source.as_ref().unwrap_or(&step.item.address))?.get(name) {
+        Some(value) => (!value.is_null()).then(|| shown(state, step, name, value)),
+        None => (is_secret_field(name) && step.class != Class::Data).then(|| json!(SENSITIVE)),
     }
 }
 
-fn updated(item: &Item, class: Class, fields: Vec<FieldChange>) -> Change {
-    let reason = |field: &FieldChange| match (class, field.name.as_str(), field.after.as_ref()?) {
-        (_, "options.version", version) if version == "2" => {
-            Some("upgrades the engine to KV version 2")
-        }
-        (Class::TransitKey, "exportable" | "allow_plaintext_backup", Value::Bool(true)) => {
-            Some("makes the key exportable")
-        }
-        _ => None,
-    };
-    let irreversible = fields.iter().find_map(reason);
-    change(item, Action::Update, fields, irreversible)
-}
-
-fn deleted(item: &Item, class: Class) -> Change {
-    let irreversible = match item.address.path.as_str() {
-        _ if class.holds_data(item.kind) => Some("deletes its data"),
-        path if path.starts_with("auth/") && path.contains("approle") => {
-            Some("invalidates its role ID and secret IDs")
-        }
-        _ => None,
-    };
-    change(item, Action::Delete, Vec::new(), irreversible)
+fn shown(state: &State<'_>, Step { item, class, .. }: &Step, name: &str, value: &Value) -> Value {
+    match item.kind == Kind::Path && is_sensitive(item, *class, name, value) {
+        true => json!(SENSITIVE),
+        false => state.live.unresolve(&item.address.namespace, value),
+    }
 }

@@ -8,7 +8,7 @@ use crate::class::Class;
 use crate::compare::{is_empty, satisfies, seconds};
 use crate::mounts::{flatten, nest};
 use crate::observe::issuer_parts;
-use crate::{Diagnostic, Item, Kind};
+use crate::{Diagnostic, Item, Kind, identity};
 
 /// The server's default for `max_lease_ttl`, in seconds.
 const DEFAULT_MAX_TTL: u64 = 768 * 3_600;
@@ -16,9 +16,10 @@ const DEFAULT_MAX_TTL: u64 = 768 * 3_600;
 /// Returns the errors in the steps. In a rollback, a field that cannot be changed back keeps its value instead.
 pub(super) fn impossible(state: &State<'_>, decisions: &mut Decisions) -> Vec<Diagnostic> {
     let mut errors = Vec::new();
-    for step in &mut decisions.steps {
+    for step in decisions.steps.iter_mut().filter(|it| it.ending.is_none()) {
         let address = step.item.address.clone();
         if step.operation == StepKind::Create {
+            errors.extend(uncreatable(step));
             errors.extend(
                 missing_mount(state, &step.item).or_else(|| shortened_issuer(state, &step.item)),
             );
@@ -82,6 +83,23 @@ fn keep(step: &mut Step, field: &str, current: &Item) {
     fields.extend(flatten(current.kind, &current.fields).remove_entry(field));
     step.item.fields = if step.item.mount_path().is_some() { nest(fields) } else { fields };
     step.changed.remove(field);
+}
+
+fn uncreatable(Step { item, class, source, .. }: &Step) -> Option<Diagnostic> {
+    let has_id =
+        identity::method_parts(&item.address.path).is_some_and(|it| identity::is_uuid(it.1));
+    let (message, hint) = match source {
+        Some(source) if class.holds_data(item.kind) || *class == Class::ExternalAccount => (
+            format!("cannot move {source}: it holds data that the server cannot rename"),
+            "keep its name, or move its whole mount",
+        ),
+        _ if has_id => (
+            format!("cannot create {}: the server generates the ID", item.address),
+            "write a name in place of the ID",
+        ),
+        _ => return None,
+    };
+    Some(Diagnostic::new(&item.origin, message).hint(hint))
 }
 
 fn missing_mount(state: &State<'_>, item: &Item) -> Option<Diagnostic> {

@@ -49,7 +49,7 @@ fn address(path: &str) -> Address {
     Address::new("", format!("{MOUNT}/{path}"))
 }
 
-fn random<const N: usize>() -> Result<String, SettingsError> {
+pub(crate) fn random<const N: usize>() -> Result<String, SettingsError> {
     let mut bytes = [0; N];
     let unavailable = |_| CallError::Unreachable("no random numbers are available".to_owned());
     aws_lc_rs::rand::fill(&mut bytes)
@@ -85,7 +85,7 @@ impl Store {
         Ok(store)
     }
 
-    pub(crate) fn new(key: String, is_new: bool) -> Self {
+    fn new(key: String, is_new: bool) -> Self {
         let (receipts, segments, unsaved) = Default::default();
         let (key, new_key) = (Key::new(key.as_bytes()), is_new.then(|| key.into()));
         Self { receipts, key, new_key, segments, bytes: 0, unsaved }
@@ -106,6 +106,10 @@ impl Store {
     /// Removes an item's receipt. [`save`](Self::save) persists the removal.
     pub(crate) fn forget(&mut self, address: &Address) {
         self.record(Record::Forget(address.clone()));
+    }
+
+    pub(crate) fn has_unsaved(&self) -> bool {
+        !self.unsaved.is_empty()
     }
 
     fn record(&mut self, record: Record) {

@@ -32,3 +32,28 @@ pub(super) fn get(backend: &str) -> Option<&'static Schema> {
 pub(super) fn types(section: &str) -> impl Iterator<Item = &'static str> {
     CATALOG.keys().filter_map(move |backend| backend.strip_prefix(section))
 }
+
+/// Returns the first segments of all paths, for the backends whose read-only paths are known too.
+pub(super) fn first_segments(backend: &str) -> Option<impl Iterator<Item = &'static str> + use<>> {
+    let read_only = match backend {
+        "auth/approle" | "auth/cert" | "auth/jwt" | "auth/kubernetes" | "auth/ldap"
+        | "auth/userpass" => "",
+        "engine/aws" | "engine/database" | "engine/rabbitmq" => "creds static-creds",
+        "engine/pki" => "ca ca_chain cert certs crl crls eab ocsp tidy-status",
+        "engine/identity" => "",
+        "engine/system" => {
+            "activation-flags billing events experiments ha-status health host-info in-flight-req internal key-status \
+             leader license locked-users metrics monitor pprof raw replication seal-status sealwrap version-history well-known"
+        }
+        "engine/ssh" => "issuers public_key",
+        "engine/transit" => "backup byok-export export wrapping_key",
+        _ => return None,
+    };
+    Some(
+        get(backend)?
+            .0
+            .keys()
+            .filter_map(|it| it.split('/').next())
+            .chain(read_only.split_whitespace()),
+    )
+}

@@ -48,6 +48,7 @@ impl Server {
 #[async_trait]
 impl Api for Server {
     async fn send(&self, operation: Operation<'_>, path: &str) -> Result<Value, CallError> {
+        tokio::task::yield_now().await;
         let hangs = |state: &State| state.hang_after.is_some_and(|it| state.writes.len() >= it);
         let response =
             Some(self.state()).filter(|it| !hangs(it)).map(|mut it| it.respond(operation, path));
@@ -77,7 +78,7 @@ impl State {
             }
             (Operation::Read, _) => self.objects.get(path).cloned().ok_or(404_u16)?,
             (Operation::List, _) => {
-                json!({"keys": self.below(format!("{path}/")).map(|it| it.0).collect::<Vec<_>>()})
+                json!({"keys": self.below(format!("{}/", path.trim_end_matches('/'))).map(|it| it.0).collect::<Vec<_>>()})
             }
             (Operation::Write(body), _) => return self.write(path, body),
             (Operation::Delete, _) => {
@@ -91,6 +92,13 @@ impl State {
     fn write(&mut self, path: &str, body: &Value) -> Result<Value, u16> {
         if let Some(status) = self.refusals.get_mut(path).and_then(Vec::pop) {
             return Err(status);
+        }
+        if let Some(version) = body["options"]["cas"].as_u64() {
+            let metadata = &mut self.objects.entry(path.to_owned()).or_default()["metadata"];
+            if metadata["version"].as_u64().unwrap_or_default() != version {
+                return Err(400);
+            }
+            metadata["version"] = json!(version + 1);
         }
         self.writes.push((path.to_owned(), body.clone()));
         let accessor = format!("auth_fake_{}", self.writes.len());
@@ -123,7 +131,7 @@ fn openapi(mount: &str) -> Value {
     });
     let post = json!({"requestBody": {"content": {"application/json": {"schema": {"properties": fields}}}}});
     if mount == "auth/approle/" {
-        json!({"paths": {"/role/{name}": {"get": {}, "post": post}}})
+        json!({"paths": {"/role/{name}": {"get": {}, "delete": {}, "post": post}}})
     } else {
         json!({})
     }

@@ -4,9 +4,8 @@ use askama::Template;
 use askama::filters::urlencode_strict;
 use jiff::Timestamp;
 use vaultyard_settings::access::{
-    Extent, Grant, PolicyRule, principal_policies, rules_of, users_of,
+    Directory, Extent, Grant, PolicyRule, principal_policies, rules_of, users_of,
 };
-use vaultyard_settings::{Kind, Settings};
 
 use super::parts::{Link, Notice, Tone, count};
 use super::{Body, Context, health};
@@ -86,11 +85,11 @@ impl AccessPage {
             None => "The settings cannot be read".to_owned(),
         };
         self.notice = Some(context.notice(Tone::Unknown, title, problem, Some(&self.environment)));
-        self.search(context, &declared?.1, query);
+        self.search(context, &Directory::from(&declared?.1), query);
         context.pipeline_read()
     }
 
-    fn search(&mut self, context: &Context<'_>, settings: &Settings, query: &str) {
+    fn search(&mut self, context: &Context<'_>, settings: &Directory, query: &str) {
         if query.len() > MAX_QUERY_BYTES {
             self.users = Some(Err(format!("a search has at most {MAX_QUERY_BYTES} bytes")));
             return;
@@ -121,7 +120,10 @@ impl AccessPage {
         if path.is_empty() || !(path.contains(['/', '*']) || self.principals.is_empty()) {
             return;
         }
-        self.suggestion = data_path(settings, path).map(|it| self.link(context, &it));
+        self.suggestion = settings
+            .spelling(path)
+            .filter(|_| self.rules.is_none())
+            .map(|it| self.link(context, &it));
         let user = |(name, grants): (String, _)| User {
             link: self.link(context, &name),
             grants: grouped(context, grants),
@@ -130,6 +132,7 @@ impl AccessPage {
             match users_of(settings, path).map(|all| Vec::from_iter(all.into_iter().map(user))) {
                 // The name of a role is also a path, but it was not meant as one.
                 Ok(users) if users.is_empty() && self.rules.is_some() => None,
+                Err(_) if self.rules.is_some() || self.suggestion.is_some() => None,
                 Ok(users) => Some(Ok(self.limited(users))),
                 Err(why) => Some(Err(context.name(why))),
             };
@@ -165,6 +168,9 @@ fn grouped(context: &Context<'_>, grants: Vec<Grant>) -> Vec<(Vec<&'static str>,
         let extent = match extent {
             Extent::All => String::new(),
             Extent::Some { example } => context.name(format!("on some paths, such as {example}")),
+            Extent::Indirect { chain } => {
+                context.name(format!("indirectly: it {}", chain.join(", which ")))
+            }
             Extent::Unknown { reason } => context.name(format!("possibly: {reason}")),
         };
         match groups.iter_mut().find(|(_, same)| *same == extent) {
@@ -173,29 +179,4 @@ fn grouped(context: &Context<'_>, grants: Vec<Grant>) -> Vec<(Vec<&'static str>,
         }
     }
     groups
-}
-
-/// Returns the API path of a secret in a KV version 2 engine, if `path` lacks the `data/` that policies have.
-fn data_path(settings: &Settings, path: &str) -> Option<String> {
-    const ENDPOINTS: [&str; 10] = [
-        "data",
-        "metadata",
-        "detailed-metadata",
-        "delete",
-        "undelete",
-        "destroy",
-        "subkeys",
-        "config",
-        "*",
-        "+",
-    ];
-    let is_versioned = |it: &&vaultyard_settings::Item| {
-        it.kind == Kind::Engine
-            && it.fields.get("options").is_some_and(|options| options["version"] == "2")
-    };
-    settings.items.iter().filter(is_versioned).find_map(|engine| {
-        let mount = engine.mount_path()?;
-        let rest = path.strip_prefix(&format!("{mount}/"))?;
-        (!ENDPOINTS.contains(&rest.split('/').next()?)).then(|| format!("{mount}/data/{rest}"))
-    })
 }

@@ -182,8 +182,7 @@ impl ClusterWatcher {
                 *before != inputs || at.elapsed() > SETTINGS_INTERVAL
             });
             if is_due && inputs.is_some() {
-                let settings =
-                    within(SETTINGS_TIMEOUT, admin.read_settings()).await.map(|it| it.for_access());
+                let settings = within(SETTINGS_TIMEOUT, admin.read_access()).await;
                 self.board.update_cluster(&self.name, |it, now| it.settings.record(settings, now));
             }
             if is_due {

@@ -70,7 +70,7 @@ struct Bench {
     run: fn(Effort) -> Report,
 }
 
-const BENCHES: [Bench; 31] = [
+const BENCHES: [Bench; 32] = [
     Bench { name: "cold-up", run: cold_up::run },
     Bench { name: "restart", run: restart::run },
     Bench { name: "proxy", run: proxy::run },
@@ -83,6 +83,7 @@ const BENCHES: [Bench; 31] = [
     Bench { name: "delivery", run: delivery::run },
     Bench { name: "ui", run: ui::run },
     Bench { name: "settings", run: settings::run },
+    Bench { name: "who-can", run: settings::who_can::run },
     Bench { name: "settings-large", run: settings::large },
     Bench { name: "snapshots", run: snapshots::run },
     Bench { name: "recover", run: recover::run },

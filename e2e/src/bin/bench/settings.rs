@@ -1,6 +1,7 @@
 //! Compares `vaultyard settings` with OpenTofu and its Vault provider, and with plain writes.
 
 mod usage;
+pub(crate) mod who_can;
 mod workload;
 
 use std::path::PathBuf;
@@ -9,7 +10,7 @@ use std::time::Instant;
 
 use http::Method;
 use serde_json::Value;
-use vaultyard_e2e::{Client, Cluster, Said, binary};
+use vaultyard_e2e::{Access, Client, Cluster, Said, binary};
 
 use crate::report::{Report, Row};
 use crate::samples::{Samples, seconds};
@@ -39,7 +40,7 @@ fn report(policies: usize, rounds: usize) -> Report {
         against: "OpenTofu",
         rows: compare(Workload { policies }, rounds),
         notes: vec![format!(
-            "There are 2 AppRoles for every 5 policies, and a KV mount for every 10. Runs: {rounds}, of which the \
+            "There are 2 AppRoles for every 5 policies, a KV mount for every 10, and one access test. Runs: {rounds}, of which the \
              median is shown. Each first apply has a new one-server cluster. OpenTofu 1.11.5 runs with version 5.9.0 \
              of the Vault provider, whose CPU time and memory are included. Requests are counted in the server's \
              audit log; logins and token operations do not count as writes. Plain writes use {PLAIN_WRITERS} \
@@ -72,8 +73,8 @@ fn compare(workload: Workload, rounds: usize) -> Vec<Row> {
     vec![
         Row::new(label("empty plan, writes"), count(writes[0]), count(writes[1]))
             .goal("0", writes[0] == 0.0),
-        row("empty plan, requests", medians(|it| it.plan.requests), count, Some(4.0)),
-        row("empty plan, CPU time", medians(|it| it.plan.cpu), seconds, Some(20.0)),
+        row("empty plan, requests", medians(|it| it.plan.requests), count, Some(2.0)),
+        row("empty plan, CPU time", medians(|it| it.plan.cpu), seconds, Some(10.0)),
         row("empty plan, peak memory", medians(|it| it.plan.memory), mebibytes, Some(5.0)),
         row("empty plan, wall time", medians(|it| it.plan.wall), seconds, None),
         row("first apply, requests", medians(|it| it.apply.requests), count, None),
@@ -134,16 +135,20 @@ fn opentofu(workload: Workload) -> Run {
 /// Returns the seconds that the bare requests take.
 fn plain_writes(workload: Workload) -> f64 {
     let cluster = Cluster::single_server();
-    let (access, phases) = (cluster.access(), workload.requests());
+    send_all(&cluster.access(), &Method::POST, &workload.requests())
+}
+
+/// Sends the requests of each phase on several connections, and returns the seconds that they take.
+fn send_all(access: &Access, method: &Method, phases: &[Vec<(String, Value)>]) -> f64 {
     let began = Instant::now();
     for phase in phases {
         let writer = |first| {
             let requests: Vec<(String, Value)> =
                 phase.iter().skip(first).step_by(PLAIN_WRITERS).cloned().collect();
-            let mut client = Client::new(&access);
+            let (mut client, method) = (Client::new(access), method.clone());
             runtime().spawn(async move {
                 for (path, body) in requests {
-                    let answer = client.send(Method::POST, &path, &body).await.unwrap();
+                    let answer = client.send(method.clone(), &path, &body).await.unwrap();
                     assert!(answer.status < 300, "{path}: {answer:?}");
                 }
             })

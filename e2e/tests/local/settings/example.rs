@@ -29,7 +29,7 @@ fn oidc_provider(host: Ipv4Addr) -> String {
     url
 }
 
-fn jwt(key: &KeyPair, claims: &Value) -> String {
+pub(super) fn jwt(key: &KeyPair, claims: &Value) -> String {
     let [header, claims] =
         [&json!({"alg": "EdDSA"}), claims].map(|it| URL_SAFE_NO_PAD.encode(it.to_string()));
     let signature = key.sign(format!("{header}.{claims}").as_bytes()).unwrap();
@@ -160,7 +160,12 @@ async fn the_example_works(home: Home, servers: &str, namespaces: Value) {
     );
 
     let holders = home.run(&["settings", "who-can", "read", "secret/data/shop/db"]).done();
-    assert!(holders.contains("group/shop") && !holders.contains("billing"), "{holders}");
+    assert!(
+        holders.contains("group/shop")
+            && !holders.contains("billing")
+            && !holders.contains("possibly"),
+        "{holders}"
+    );
     drop(home.run(&["settings", "export", "-f", "exported.yaml"]).done());
     assert!(
         !std::fs::read_to_string(home.folder().join("exported.yaml")).unwrap().contains(PASSWORD)

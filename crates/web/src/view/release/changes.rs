@@ -137,6 +137,10 @@ fn warnings(plan: &Plan) -> Vec<String> {
                 .iter()
                 .map(|it| format!("No longer declared, but kept because it holds data: {it}")),
         );
+        all.extend(
+            settings.access.iter().filter(|it| it.makes_administrator()).map(ToString::to_string),
+        );
+        all.extend(settings.released.iter().map(|it| format!("No longer managed: {it}")));
         all.extend(settings.warnings.iter().cloned());
     }
     all
@@ -164,15 +168,19 @@ fn access_row(
 }
 
 fn settings_item(context: &Context<'_>, state: &PipelineState, change: &Change) -> SettingsItem {
+    let from = change.from.iter().map(|it| format!("moved from {it}"));
+    let notes: Vec<_> =
+        from.chain(change.note.clone()).chain(change.consequences.clone()).collect();
     SettingsItem {
         action: match change.action {
             Action::Create => "create",
             Action::Update => "update",
             Action::Delete => "delete",
             Action::Run => "run",
+            Action::Move => "move",
         },
         path: context.name(&change.path),
-        note: change.note.as_ref().map(|it| context.text(it)),
+        note: (!notes.is_empty()).then(|| context.text(notes.join("; "))),
         fields: change
             .fields
             .iter()

@@ -15,6 +15,7 @@ impl Workload {
             self.roles().map(|(name, role)| (format!("role/{name}"), role)).collect();
         let spec = json!({
             "policies": self.policy_texts().collect::<Value>(),
+            "access": [{"to": "read kv-0/data/app-0/*", "only": ["auth/approle/role/role-0"]}],
             "auth": {"approle": {"type": "approle", "paths": roles}},
             "engines": self.mounts().map(|name| (name, json!({"type": "kv-v2"}))).collect::<Value>(),
         });

@@ -5,6 +5,8 @@ kind: VaultSettings
 metadata:
   name: vault
 spec:
+  # An `only` test fails if a role, user or group that this file does not declare has the access.
+  undeclaredAccess: fail
   values:
     teams: [billing, shop]
 

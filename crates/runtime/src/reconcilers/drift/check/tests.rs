@@ -60,7 +60,12 @@ struct Scene {
 
 impl Scene {
     fn new(mode: DriftMode, drifted: usize) -> Self {
-        let marker = Some(Marker { mode, revision: String::new(), applying_since: None });
+        let marker = Some(Marker {
+            mode,
+            revision: String::new(),
+            applying_since: None,
+            is_unconfirmed: false,
+        });
         Self { cluster: Mutex::new(State { marker, drifted, ..State::default() }), last: None }
     }
 
