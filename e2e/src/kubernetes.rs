@@ -21,7 +21,7 @@ mod tls_bridge;
 mod traefik;
 mod undo;
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, TcpStream};
 use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -362,6 +362,10 @@ impl Kube {
         let address = service["spec"]["clusterIP"].as_str().unwrap().to_owned();
         let address = format!("{address}:8200").parse().unwrap();
         let (ca, token) = self.login();
+        // A connection that starts before kube-proxy has the Service's rules is never translated, and hangs.
+        wait("kube-proxy routes the Service", LOGIN, || {
+            TcpStream::connect_timeout(&address, Duration::from_secs(1)).ok()
+        });
         Access::named(address, &format!("{0}.{0}.svc", self.name), ca.as_bytes(), &token)
     }
 

@@ -1,4 +1,4 @@
-//! Changes that affect every cluster. Tests run in alphabetical order, so this one does not wait for a long test to end.
+//! Changes that affect every cluster.
 
 use vaultyard_e2e::kubernetes::{Kube, Machines, SINGLE};
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::{cluster, parts, shell};
+use crate::{builds, cluster, parts, shell};
 
 /// Returns the reason if this machine cannot run the test cluster or install its packages.
 pub(super) fn unavailable() -> Option<String> {
@@ -19,8 +19,17 @@ pub(super) fn with_cluster(
 ) -> Result<(), String> {
     let was_up = cluster::is_up();
     let up = cluster::run(if from_source { &["up", "--from-source"] } else { &["up"] });
-    let result = up.and_then(|()| cluster::load_images(true)).and_then(|_| work());
+    let ready = up.and_then(|()| cluster::load_images(true)).and_then(|_| install_crd());
+    let result = ready.and_then(|()| work());
     if was_up { result } else { result.and(cluster::run(&["down"])) }
+}
+
+/// Installs the CRD as `up` does. All tests share it, so its existence and its owner must not depend on their order.
+fn install_crd() -> Result<(), String> {
+    let script = r#""$0" render --target kubernetes --definition |
+        kubectl apply --server-side --force-conflicts --field-manager=vaultyard -f - &&
+        kubectl wait --for=condition=Established crd/vaultclusters.vaultyard.dev"#;
+    shell::output(command("sh".as_ref())?.args(["-c", script]).arg(builds::test_binary())).map(drop)
 }
 
 /// Returns a command that runs `program` in the cluster's network, with the images that were loaded.
