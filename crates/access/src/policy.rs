@@ -65,6 +65,16 @@ impl Policy {
                         rules.push(Rule::parse(block)?);
                     }
                 }
+                ("path", Value::List(items)) if entry.has_labels && !items.is_empty() => {
+                    for item in items {
+                        let Value::Object(blocks) = &item.value else {
+                            return Err(item.at.error("expected an object"));
+                        };
+                        for block in blocks {
+                            rules.push(Rule::parse(block)?);
+                        }
+                    }
+                }
                 ("path", _) => return Err(entry.at.error("expected `path \"PATTERN\" { ... }`")),
                 (key, _) => return Err(entry.at.error(format!("unknown key {key:?}: use `path`"))),
             }

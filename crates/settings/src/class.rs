@@ -16,7 +16,9 @@ pub(crate) enum Class {
     Generated,
     /// A transit key, which is created at one path and changed at another.
     TransitKey,
-    /// A key or client of the OIDC provider, whose credentials the server generates.
+    /// The path at which a transit key is changed. Its fields are read from the key.
+    TransitKeyConfig,
+    /// An issuer, a key or an OIDC client, whose private part only the server has.
     Credential,
     /// A database connection. After `rotate-root`, only the server knows its password.
     Connection,
@@ -43,7 +45,9 @@ impl Class {
             _ if identity::method_parts(&item.address.path).is_some() => Self::MfaMethod,
             ("engine/transit", ["keys", _]) => Self::TransitKey,
             ("engine/ssh", ["config", "ca"]) | ("engine/totp", ["keys", _]) => Self::Generated,
-            ("engine/identity", ["oidc", "key" | "client", _]) => Self::Credential,
+            ("engine/identity", ["oidc", "key" | "client", _])
+            | (_, ["issuer" | "key" | "keys", _]) => Self::Credential,
+            ("engine/transit", ["keys", _, "config"]) => Self::TransitKeyConfig,
             ("engine/database", ["config", _]) => Self::Connection,
             ("engine/system", ["quotas", ..]) => Self::Quota,
             (_, ["static-role" | "static-roles" | "static-account" | "roleset" | "library", _]) => {
@@ -95,7 +99,7 @@ impl Class {
             (Kind::Issuer, _) => Stage::Issuers,
             (Kind::Once, _) => Stage::Actions,
             (_, Self::Configuration | Self::Connection | Self::MfaMethod) => Stage::Configuration,
-            (_, Self::Dependent) => Stage::Dependents,
+            (_, Self::Dependent | Self::TransitKeyConfig) => Stage::Dependents,
             (_, Self::Quota) => Stage::Quotas,
             _ => Stage::Items,
         }
@@ -125,7 +129,7 @@ pub(crate) fn merges(item: &Item, mounts: &Mounts) -> bool {
         | ("engine/kv-v2", "config" | "metadata")
         | ("engine/identity", "entity" | "oidc")
         | ("engine/system", "auth") => true,
-        ("engine/pki", first) => first != "roles",
+        ("engine/pki", first) => first == "config",
         _ => false,
     }
 }

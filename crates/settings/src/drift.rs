@@ -72,7 +72,6 @@ pub async fn revert(
                     }
                     StepKind::Create => {
                         !class.holds_data(item.kind)
-                            && !item.fields.contains_key("password")
                             && work.live.mounts.accessor_of(&item.address).is_some()
                     }
                     _ => false,

@@ -155,6 +155,7 @@ fn is_setting(mount: &Mount, template: &str) -> bool {
     match mount.backend.as_str() {
         "engine/system" | "engine/identity" => is_in(CORE),
         "engine/totp" => false,
+        "engine/transit" if template == "config/keys" => true,
         _ => {
             !is_in(NOT_SETTINGS)
                 && (is_collection || (template.starts_with("config") && !template.contains("{}")))

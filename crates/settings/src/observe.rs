@@ -9,7 +9,7 @@ use crate::api::{Api, Operation, concurrently};
 use crate::mounts::{Mounts, to_fields};
 use crate::{Address, Fields, Item, Kind, SettingsError};
 
-pub(crate) use item::{details, issuer_parts, issuers, role_id_of};
+pub(crate) use item::{details, issuer_parts, issuers, key_of, role_id_of};
 pub(crate) use references::referents;
 
 /// The policy count at which one list request is cheaper than individual reads.

@@ -103,7 +103,9 @@ impl Receipt {
             // Logins and other tools add members, unless the document lists them.
             let is_shared =
                 item.kind == Kind::Group && name.starts_with("member_") || name == "canonical_id";
-            let is_volatile = VOLATILE.contains(&name) || is_shared || class == Class::Data;
+            let is_volatile = VOLATILE.contains(&name)
+                || is_shared
+                || matches!(class, Class::Data | Class::TransitKeyConfig);
             declared.contains_key(name) || (schema.contains_key(name) && !is_volatile)
         };
         let observed = self.observed.insert(Fields::new());

@@ -9,6 +9,7 @@ use vaultyard_access::{Capabilities, Difference, ListOrder, Policy, differences}
 use super::Directory;
 use super::evaluator::{Evaluator, evaluate};
 use super::indirect::{Escalations, Gain, clause};
+use super::methods::Entry;
 use super::policies::{DEFAULT, Policies, stock_default};
 use super::principals::{Principal, Role};
 
@@ -125,8 +126,12 @@ fn direct(old: &Evaluator<'_>, new: &Evaluator<'_>) -> Vec<AccessChange> {
     let (mut compared, mut stock, mut changes) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
     for (name, principal) in old.principals.iter().chain(new.principals).collect::<BTreeMap<_, _>>()
     {
-        let (sides, namespace) =
-            ([old.principals.get(name), new.principals.get(name)], principal.namespace);
+        // The users of an identity provider can still log in after their mapping is deleted.
+        let sources = principal.sources.iter().filter_map(|it| new.principals.get(it));
+        let mut unmapped = sources.filter(|it| matches!(it.role, Role::Login(_, Entry::Config)));
+        let sides =
+            [old.principals.get(name), new.principals.get(name).or_else(|| unmapped.next())];
+        let namespace = principal.namespace;
         let mut subjects = Vec::from_iter((!follows_groups(sides)).then(|| (name.clone(), sides)));
         // Another alias gives the same policies to other clients.
         if let [Some(old), Some(new)] = sides

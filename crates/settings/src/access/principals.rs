@@ -73,7 +73,13 @@ impl Principal<'_> {
     /// Returns whether some tokens of this principal, which has this name, also have the policies of `other`.
     pub(super) fn can_also_be(&self, name: &str, other: &Self) -> bool {
         let is_at = |it: &Self, mount: &Address| it.aliases.iter().any(|alias| alias.0 == *mount);
+        // GitHub reports a team both by its name and by its slug.
+        let slug = |it: &str| it.to_lowercase().replace(|it: char| !it.is_alphanumeric(), "");
         match (self.role, other.role) {
+            (Role::Group, Role::Login(_, Entry::Mapping))
+            | (Role::Login(_, Entry::Mapping), Role::Group) => self.aliases.iter().any(|own| {
+                other.aliases.iter().any(|it| it.0 == own.0 && slug(it.1) == slug(own.1))
+            }),
             (Role::Group | Role::Login(_, Entry::Mapping), _) | (Role::Entity, Role::Entity) => {
                 false
             }

@@ -10,7 +10,7 @@ use vaultyard_model::port::server::CallError;
 use crate::api::Api;
 use crate::class::Class;
 use crate::mounts::Mounts;
-use crate::observe::{issuer_parts, referents, role_id_of};
+use crate::observe::{issuer_parts, key_of, referents, role_id_of};
 use crate::receipt::{MOUNT, Receipt, Store};
 use crate::{Address, Kind, SettingsError, identity};
 
@@ -68,7 +68,9 @@ pub(crate) async fn update(
 
 fn policy(store: &Store, mounts: &Mounts) -> String {
     let mut paths = BTreeSet::from([format!("{MOUNT}/*"), "auth/token/lookup-self".to_owned()]);
-    for Receipt { item, .. } in store.receipts.values().filter(|it| it.item.kind != Kind::Once) {
+    for Receipt { item, observed, .. } in
+        store.receipts.values().filter(|it| it.item.kind != Kind::Once)
+    {
         let Address { path, .. } = &item.address;
         let rest = mounts.find(&item.address).map_or("", |(.., rest)| rest);
         let own = match (item.kind, rest.rsplit_once('/')) {
@@ -92,6 +94,7 @@ fn policy(store: &Store, mounts: &Mounts) -> String {
         paths.extend(
             own.chain(referents(item))
                 .chain(role_id_of(item, mounts))
+                .chain(key_of(item, mounts).filter(|_| observed.is_some()))
                 .map(|it| listed(it).to_string()),
         );
     }

@@ -123,7 +123,9 @@ impl Run<'_> {
     async fn record_owners(&mut self, steps: &[Step]) -> Result<(), SettingsError> {
         let Work { live, store, schemas, .. } = &mut self.plan;
         let below = steps.iter().filter(|it| {
-            it.writes() && (it.class == Class::Dependent || it.item.kind == Kind::Once)
+            it.writes()
+                && (matches!(it.class, Class::Dependent | Class::TransitKeyConfig)
+                    || it.item.kind == Kind::Once)
         });
         let owners = below.filter_map(|it| {
             store.receipts.get(&it.item.address.sibling(it.item.address.path.rsplit_once('/')?.0))

@@ -19,7 +19,7 @@ pub(super) fn fields(step: &Step, plan: &Work, secrets: &Secrets) -> Result<Fiel
     }
     if let Some(live) = plan.live.items.get(source.as_ref().unwrap_or(&item.address)) {
         for name in &payload.carried {
-            match (live.get(name), name.strip_prefix("data."), fields.get_mut("data")) {
+            match (live.get(name), name.split_once('.')) {
                 // An empty list is returned as null, which a write takes for the default.
                 (Some(Value::Null), ..) if step.class != Class::Data => {
                     drop(fields.insert(name.clone(), json!([])))
@@ -28,8 +28,8 @@ pub(super) fn fields(step: &Step, plan: &Work, secrets: &Secrets) -> Result<Fiel
                     drop(fields.insert(name.clone(), writable(name, value)))
                 }
                 (Some(value), ..) => drop(fields.insert(name.clone(), value.clone())),
-                (None, Some(key), Some(Value::Object(data))) => {
-                    drop(data.insert(key.to_owned(), live["data"][key].clone()))
+                (None, Some((map, key))) if let Some(Value::Object(data)) = fields.get_mut(map) => {
+                    drop(data.insert(key.to_owned(), live[map][key].clone()))
                 }
                 _ => {}
             }

@@ -17,8 +17,9 @@ pub(super) fn list(items: &[Item], live: &Live, schemas: &Schemas) -> Vec<String
     let mut warnings = vec![SYSTEM.to_owned()];
     for (path, mount) in live.mounts.0.iter().filter(|it| !is_reserved(it.0)) {
         let lost = match mount.backend.as_str() {
-            "engine/pki" | "engine/ssh" | "engine/totp" => "CAs, keys and certificates".to_owned(),
-            "engine/transit" => "key versions and minimum versions".to_owned(),
+            "engine/pki" | "engine/ssh" => "CAs, keys and certificates".to_owned(),
+            "engine/totp" => "keys".to_owned(),
+            "engine/transit" => "key versions, minimum versions and cache size".to_owned(),
             "engine/kv" | "engine/kv-v2" => "secrets".to_owned(),
             "auth/approle" => "role IDs, secret IDs and entity aliases".to_owned(),
             "engine/system" | "engine/identity" | "engine/cubbyhole" | "auth/token" => continue,

@@ -50,8 +50,14 @@ pub(crate) fn is_literal_secret(field: &str, value: &Value) -> bool {
 
 /// Returns whether a URL or a connection string has a password other than a template such as `{{password}}`.
 fn has_password(field: &str, text: &str) -> bool {
-    let is_literal =
-        |it: &str| !it.is_empty() && !it.trim_start_matches(['\'', '"']).starts_with("{{");
+    let is_literal = |it: &str| {
+        let template = it
+            .trim_start_matches(['\'', '"'])
+            .strip_prefix("{{")
+            .and_then(|it| it.split_once("}}"));
+        !it.is_empty()
+            && !template.is_some_and(|(name, _)| name.to_lowercase().contains("password"))
+    };
     let rest = text.split_once("://").map(|it| it.1);
     if !["connection", "dsn"].iter().any(|it| field.contains(it)) {
         let url = rest.and_then(|it| it.split([' ', '\n']).next()).unwrap_or_default();
@@ -70,7 +76,7 @@ fn has_password(field: &str, text: &str) -> bool {
     let user = text.rsplit_once('@').and_then(|it| it.0.split_once([':', '/']));
     keywords.any(|(at, _)| is_literal(text[at + 1..].trim_start()))
         || user.is_some_and(|(name, password)| {
-            !name.contains('=') && is_literal(password) && !password.contains("{{")
+            !name.contains('=') && is_literal(password) && !password.ends_with("{{password}}")
         })
 }
 
@@ -117,7 +123,7 @@ mod tests {
             "server=host;User ID=sa;Pwd=PW;",
             "system/PW@host:1521/xe",
         ] {
-            for password in ["a", "a/b@c d", "{a}", "{{password}}"] {
+            for password in ["a", "a/b@c d", "{a}", "a{{b", "{{a}}", "{{password}}"] {
                 let text = form.replace("PW", password);
                 assert_eq!(
                     has_password("connection_url", &text),

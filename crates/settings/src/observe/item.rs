@@ -46,6 +46,7 @@ pub(super) async fn read(
             let methods = details(api, &item.address.sibling(collection)).await?;
             methods.into_values().find(|it| it["name"] == name || it["id"] == name)
         }
+        _ if let Some(key) = key_of(item, mounts) => api.read(&key).await?,
         _ => match api.read(&item.address).await {
             Err(CallError::Refused { status: 405, .. }) => None,
             // Several backends report a missing configuration as a bad request, and so do namespaces.
@@ -100,6 +101,12 @@ pub(crate) fn role_id_of(item: &Item, mounts: &Mounts) -> Option<Address> {
     let (_, mount, rest) = item.fields.get("role_id").and(mounts.find(&item.address))?;
     let is_role = mount.backend == "auth/approle" && rest.split('/').count() == 2;
     is_role.then(|| item.address.sibling(format!("{}/role-id", item.address.path)))
+}
+
+/// Returns the transit key that an item configures.
+pub(crate) fn key_of(item: &Item, mounts: &Mounts) -> Option<Address> {
+    let path = item.address.path.strip_suffix("/config")?;
+    (Class::for_item(item, mounts) == Class::TransitKeyConfig).then(|| item.address.sibling(path))
 }
 
 /// Splits the path of an issuer into its mount and its name.

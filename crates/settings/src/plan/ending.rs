@@ -50,7 +50,11 @@ impl State<'_> {
         let is_required = mounts
             .find(address)
             .is_some_and(|(_, it, _)| it.backend.starts_with("auth/") && it.backend != "auth/cert");
-        if is_required || !self.live.items.contains_key(address) {
+        // Resetting a minimum version would revive retired versions of the key.
+        if is_required
+            || step.class == Class::TransitKeyConfig
+            || !self.live.items.contains_key(address)
+        {
             return Some("it can be neither deleted nor reset, so it stays as it is");
         }
         step.changed =

@@ -65,22 +65,23 @@ impl State<'_> {
         let receipt = self.store.receipts.get(address).filter(|it| !it.pending);
         let is_written = |name: &str| step.changed.contains(name) || step.drifted.contains(name);
         let keeps = merges(item, mounts) && step.source.is_none();
-        let is_versioned = mounts
-            .find(address)
-            .is_some_and(|(_, it, rest)| it.backend == "engine/kv-v2" && rest.starts_with("data/"));
-        if is_versioned {
+        if let Some((_, mount, rest)) = mounts.find(address)
+            && mount.backend == "engine/kv-v2"
+            && step.class == Class::Data
+        {
+            // The server replaces these maps as a whole, and a plan does not show their present values.
+            let map = if rest.starts_with("data/") { "data" } else { "custom_metadata" };
             let (data, former) =
-                (declared.get("data"), receipt.and_then(|it| it.item.fields.get("data")));
-            for key in
-                live.get("data").and_then(Value::as_object).into_iter().flat_map(|it| it.keys())
+                (declared.get(map), receipt.and_then(|it| it.item.fields.get(map)));
+            for key in live.get(map).and_then(Value::as_object).into_iter().flat_map(|it| it.keys())
             {
                 let (name, [new, old]) =
-                    (format!("data.{key}"), [data, former].map(|it| it?.get(key)));
+                    (format!("{map}.{key}"), [data, former].map(|it| it?.get(key)));
                 // Older receipts have only the hash of all keys together.
                 let is_same = |it, new| {
                     self.was_sent(item, it, &name, new)
                         || old == Some(new)
-                            && former.is_some_and(|all| self.was_sent(item, it, "data", all))
+                            && former.is_some_and(|all| self.was_sent(item, it, map, all))
                 };
                 if new.map_or(old.is_none(), |new| {
                     has_secret(new) && receipt.is_some_and(|it| is_same(it, new))

@@ -66,7 +66,9 @@ fn is_fixed(state: &State<'_>, step: &Step, field: &str) -> bool {
     let declared = flatten(item.kind, &item.fields).remove(field).unwrap_or_default();
     let live = state.live.items.get(&item.address).and_then(|it| it.get(field));
     let is_one_way = match (class, field) {
-        (Class::TransitKey, "exportable" | "allow_plaintext_backup") => live == Some(&json!(true)),
+        (Class::TransitKey | Class::TransitKeyConfig, "exportable" | "allow_plaintext_backup") => {
+            live == Some(&json!(true))
+        }
         (_, "options.version") => item.kind == Kind::Engine && live == Some(&json!("2")),
         _ => false,
     };

@@ -103,19 +103,39 @@ fn a_rollback_returns_aliases_limits_and_mounts_to_what_they_were() {
         bao write identity/group-alias $at name=few canonical_id=$($id identity/group name=staff type=external)
         bao write identity/entity-alias $at name=ann custom_metadata=a=b canonical_id=$($id identity/entity name=first)
         bao write pki/roles/web allowed_domains=a.test max_ttl=1h; bao write old/a b=c
+        bao secrets enable transit; bao write -f transit/keys/k; bao secrets enable -path=ca pki
+        bao write ca/root/generate/internal common_name=r key_type=ec; bao secrets enable kv-v2
+        bao write ca/issuer/default issuer_name=r usage=issuing-certificates ocsp_servers=http://a.test
         bao write auth/approle/role/a role_id=first; bao write auth/approle/role/b token_bound_cidrs=127.0.0.0/8");
-    release("old", "paths: {auth/approle/role/b: {token_ttl: 1h}}");
+    let external = "external: {engines: [ca, kv-v2, transit]}";
+    release(
+        "old",
+        &format!("{external}, paths: {{ca/issuer/r: {{leaf_not_after_behavior: truncate}}}}"),
+    );
+    in_production(&home, "bao kv metadata put -custom-metadata=a=b kv-v2/m");
+    release(
+        "old",
+        &format!(
+            "{external}, paths: {{auth/approle/role/b: {{token_ttl: 1h}}, kv-v2/metadata/m: {{custom_metadata: {{c: d}}}}}}"
+        ),
+    );
+    let kept = in_production(&home, "bao read ca/issuer/r; bao read kv-v2/metadata/m");
+    assert!(
+        kept.contains("http://a.test") && !kept.contains("crl-signing") && kept.contains("a:b c:d"),
+        "{kept}"
+    );
     let state = || {
         in_production(&home, "
         for path in identity/group/name/staff identity/entity/name/first pki/roles/web old/a auth/approle/role/a/role-id \
-            auth/approle/role/b; do bao read -format=yaml -field=data $path; done | grep -Ev 'update_time|modify_index|merged_from'")
+            auth/approle/role/b transit/keys/k; do bao read -format=yaml -field=data $path; done | grep -Ev 'update_time|modify_index|merged_from'")
     };
     let before = state();
     release(
         "new",
         "moved: [{from: engines/old, to: engines/new}], groups: {staff: {alias: {userpass: all}}}, \
-        entities: {second: {aliases: {userpass: ann}}}, \
-        paths: {pki/roles/web: {allowed_domains: [a.test], max_ttl: 2h}, auth/approle/role/a: {role_id: second}}",
+        entities: {second: {aliases: {userpass: ann}}}, external: {engines: [transit]}, \
+        paths: {transit/keys/k/config: {deletion_allowed: true}, \
+        pki/roles/web: {allowed_domains: [a.test], max_ttl: 2h}, auth/approle/role/a: {role_id: second}}",
     );
     let taken = in_production(&home, "bao read identity/entity/name/second");
     assert!(taken.contains("custom_metadata:map[a:b]"), "{taken}");

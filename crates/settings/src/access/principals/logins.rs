@@ -13,6 +13,9 @@ const POLICY_FIELDS: &str = "allowed_policies allowed_policies_glob disallowed_p
     password_policy policies rotation_policy token_no_default_policy token_policies token_policies_template_claims \
     unregistered_user_policies";
 
+/// The fields that list an object's policies. The GitHub auth method has them in `value`.
+const LISTS: [&str; 3] = ["token_policies", "policies", "value"];
+
 pub(super) fn find<'a>(
     directory: &'a Directory,
     policies: &Policies<'_>,
@@ -52,14 +55,20 @@ pub(super) fn find<'a>(
         let entity = alias.and_then(|it| entities.get(&(mount, it.to_lowercase())));
         let mut principal = entity.map(|it| it.1.clone()).unwrap_or_default();
         principal.sources.extend(entity.map(|it| it.0.clone()));
+        if entry == Entry::Mapping {
+            let group = path.split_once("/groups/").or_else(|| path.rsplit_once('/'));
+            principal.aliases.extend(group.map(|it| (mount.clone(), it.1)));
+        }
         let mut added = own.clone();
         let groups = object.values("groups").into_iter().filter_map(|it| {
             let path = format!("groups/{}", it.as_str()?);
             at(&path).or_else(|| at(&path.to_lowercase()))
         });
-        for (source, other) in groups.chain(config).filter(|it| it.0 != key) {
+        // The GitHub auth method looks up `default` in both of its maps at every login.
+        let defaults = ["map/teams/default", "map/users/default"].into_iter().filter_map(at);
+        for (source, other) in groups.chain(config).chain(defaults).filter(|it| it.0 != key) {
             principal.sources.insert(name(directory, source));
-            added.extend(&other.names("token_policies") | &other.names("policies"));
+            added.extend(LISTS.into_iter().flat_map(|it| other.names(it)));
         }
         principal
             .lasting
@@ -88,11 +97,9 @@ pub(super) fn find<'a>(
     principals
 }
 
-/// Returns the policies that an object names. The GitHub auth method has them in `value`.
+/// Returns the policies that an object names.
 fn listed(object: &Object) -> Names {
-    let field = ["token_policies", "policies", "value"]
-        .into_iter()
-        .find(|it| object.fields.contains_key(*it));
+    let field = LISTS.into_iter().find(|it| object.fields.contains_key(*it));
     &object.names(field.unwrap_or_default()) | &object.names("unregistered_user_policies")
 }
 

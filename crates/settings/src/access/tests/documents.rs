@@ -156,3 +156,39 @@ access: [{who: group/a, mayNot: [list secret/metadata/shop/]}]",
         "{warning}"
     );
 }
+
+/// See `PolicyMap.Policies` in the servers' SDK, and `RadiusLogin` in their RADIUS auth method.
+#[test]
+fn a_mapping_is_not_the_only_source_of_its_users_policies() {
+    let document = |more: &str| {
+        settings(&format!(
+            "engines: {{kv: {{type: kv}}}}
+auth: {{gh: {{type: github}}, ldap: {{type: ldap}}, radius: {{type: radius}}}}
+policies: {{shop: 'path \"kv/a\" {{ policy = \"read\" }}'}}\n{more}"
+        ))
+    };
+    for (who, more, expected) in [
+        ("gh/map/teams/dev", ", auth/gh/map/users/default: {value: shop}}", "has read on kv/a"),
+        ("gh/map/users/ann", ", auth/gh/map/teams/default: {value: shop}}", "has read on kv/a"),
+        (
+            "ldap/groups/dev",
+            "}\ngroups: {a: {policies: [shop], alias: {ldap: Dev}}}",
+            "can also be group/a",
+        ),
+    ] {
+        let spec = format!(
+            "access: [{{who: auth/{who}, mayNot: [read kv/a]}}]\npaths: {{auth/{who}: {{}}{more}"
+        );
+        let errors = check(&document(&spec)).unwrap_err().to_string();
+        assert!(errors.contains(expected), "{errors}");
+    }
+    let [before, after] = [", auth/radius/users/bob: {}", ""].map(|user| {
+        Directory::from(&document(&format!(
+            "paths: {{auth/radius/config: {{unregistered_user_policies: shop}}{user}}}"
+        )))
+    });
+    assert_eq!(
+        lines(super::changes(&before, &after)),
+        ["auth/radius/users/bob gains read, list on kv/a"]
+    );
+}
