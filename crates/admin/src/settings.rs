@@ -24,7 +24,7 @@ pub(crate) async fn with_login<T>(
     client.with_token(&login.token).revoke_after(work(&api)).await.map_err(|error| match error {
         SettingsError::Invalid(errors) => bad_input(errors),
         SettingsError::Incomplete(error) => {
-            failed(error).hint("correct these items and try again; the others were applied")
+            failed(error).hint("correct these items and try again; any others were applied")
         }
         SettingsError::Locked | SettingsError::Stale(_) => Failure::text(Kind::Refused, error),
         // The message already includes its cause.

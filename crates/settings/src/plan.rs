@@ -132,6 +132,10 @@ pub(crate) async fn plan_with(
     let state = State { settings, store: &store, live: &live, secrets, options, moves: &moves };
     let mut decisions = state.decide();
     Diagnostics::check(refuse::impossible(&state, &mut decisions))?;
+    if options.rollback {
+        let originals = undeclared::moved_originals(api, &decisions.steps, &store).await?;
+        decisions.steps.extend(originals);
+    }
     let written: Vec<_> =
         decisions.steps.iter().filter(|it| it.writes()).map(|it| &it.item).collect();
     let affects_access = !moves.is_empty() || written.iter().any(|it| Directory::depends_on(it));

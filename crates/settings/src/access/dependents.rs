@@ -119,6 +119,10 @@ impl<'a> Dependents<'a> {
                         .then(|| "its tokens and MFA enrolments stop working".to_owned()),
                 ]
             }
+_ if ["/role/", "/roles/"].iter().any(|it| key.path.contains(it)) && !key.path.starts_with("auth/") => vec![
+Some("any leases that it has issued may no longer be renewable".to_owned()),
+Some("lists that name it, such as a connection's allowed_roles or SSH's zeroaddress, do not apply to another role".to_owned()),
+],
             _ => Vec::new(),
         };
         sentences.into_iter().flatten().collect()

@@ -24,7 +24,19 @@ pub(crate) async fn pending(
     let mut pending: Vec<Move> = Vec::new();
     for candidate in Vec::from_iter(settings.moved.iter().cloned().chain(reversed)) {
         let Move { from, to } = &candidate;
-        let Some(item) = settings.item(to).filter(|_| pending.iter().all(|it| it.to != *to)) else {
+        // No release has declared the former name of an item that was created manually.
+        let adopted = store.receipts.get(from).filter(|it| {
+            options.rollback
+                && it.adopted
+                && it.moved_from.as_ref() == Some(to)
+                && candidate.is_rename()
+        });
+        let undeclared = adopted.map(|it| Item::new(to.clone(), it.item.kind, Fields::new()));
+        let Some(item) = settings
+            .item(to)
+            .or(undeclared.as_ref())
+            .filter(|_| pending.iter().all(|it| it.to != *to))
+        else {
             continue;
         };
         let (source, mut live) =
@@ -37,7 +49,7 @@ pub(crate) async fn pending(
         match [from, to].map(|it| live.items.contains_key(it)) {
             // Once the move is made, something else can have the former name.
             [true, false] if is_ours(from) || !is_ours(to) => pending.push(candidate.clone()),
-            [true, true] if !is_ours(to) => {
+            [true, true] if !is_ours(to) && settings.item(to).is_some() => {
                 let message = format!(
                     "cannot move {} to {}: both exist",
                     from.removal_name(),

@@ -85,6 +85,13 @@ fn describe(state: &State<'_>, step: &Step, dependents: &Dependents<'_>) -> Chan
     for name in payload.lost.iter().filter(|it| is_secret_field(it)) {
         change.consequences.push(format!("{name} is lost, because the server neither keeps nor returns it; declare it as $(secret NAME)"));
     }
+    let limits_versions =
+        |it: &FieldChange| ["max_versions", "delete_version_after"].contains(&it.name.as_str());
+    if step.operation == StepKind::Update && change.fields.iter().any(limits_versions) {
+        change
+            .irreversible
+            .get_or_insert("deletes any versions of secrets beyond the new limit".to_owned());
+    }
     let overwritten =
         change.fields.iter().filter(|it| it.before.as_ref().is_some_and(|it| it == SENSITIVE));
     let overwritten = Vec::from_iter(overwritten.map(|it| it.name.as_str())).join(", ");

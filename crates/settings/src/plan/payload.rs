@@ -103,7 +103,12 @@ impl State<'_> {
             .insert(name.clone());
         }
         if keeps {
-            payload.carried.extend((item.kind == Kind::Group).then(|| "type".to_owned()));
+            // The server takes the omission of these for an attempt to change them.
+            let is_required = |it: &&String| {
+                (item.kind == Kind::Group || step.class == Class::ExternalAccount)
+                    && step.class.is_immutable(item.kind, it)
+            };
+            payload.carried.extend(live.keys().filter(is_required).cloned());
             return payload;
         }
         let is_named = |name: &str| {

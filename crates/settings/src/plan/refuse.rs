@@ -95,6 +95,10 @@ fn uncreatable(Step { item, class, source, .. }: &Step) -> Option<Diagnostic> {
             format!("cannot move {source}: it holds data that the server cannot rename"),
             "keep its name, or move its whole mount",
         ),
+        Some(source) if item.fields.contains_key("role_id") => (
+            format!("cannot move {source}: two roles cannot have the same role ID"),
+            "remove the role in one change, and declare it with its new name in the next",
+        ),
         _ if has_id => (
             format!("cannot create {}: the server generates the ID", item.address),
             "write a name in place of the ID",

@@ -3,7 +3,8 @@
 
 use serde_json::json;
 
-use super::{Step, StepKind, Work};
+use super::decide::step;
+use super::{Ending, Step, StepKind, Work};
 use crate::access::Directory;
 use crate::api::Api;
 use crate::class::Class;
@@ -43,7 +44,8 @@ pub(super) fn unnamed(
 
 /// Returns where the fields of a deleted item are recorded, if it can have undeclared ones.
 fn record(Step { item, class, .. }: &Step) -> Option<Address> {
-    let is_recorded = matches!(item.kind, Kind::Path | Kind::Group) && !class.holds_data(item.kind);
+    let is_recorded = matches!(item.kind, Kind::Path | Kind::Group) && !class.holds_data(item.kind)
+        || item.kind == Kind::Policy && item.fields.is_empty();
     is_recorded.then(|| Address::new("", format!("{MOUNT}/deleted/{}", item.address)))
 }
 
@@ -57,7 +59,34 @@ pub(crate) fn before_deletion(step: &Step, work: &Work) -> Option<(Address, serd
     let fields = unnamed(step, &fields, &work.schemas, &work.live.mounts, |it| {
         step.item.fields.contains_key(it)
     });
-    Some((record(step)?, json!({"fields": fields})))
+    Some((record(step)?, json!({"fields": fields, "complete": step.item.fields.is_empty()})))
+}
+
+/// Returns the steps of a rollback that recreate manually created items, which were moved by copying them.
+pub(super) async fn moved_originals(
+    api: &dyn Api,
+    steps: &[Step],
+    store: &Store,
+) -> Result<Vec<Step>, SettingsError> {
+    let read = async |it: &Address| api.read(it).await.map_err(SettingsError::reading(it));
+    let mut originals = Vec::new();
+    for copy in steps.iter().filter(|it| it.operation == StepKind::Delete) {
+        let source = store.receipts.get(&copy.item.address).and_then(|it| it.moved_from.clone());
+        let Some(source) =
+            source.filter(|source| steps.iter().all(|it| it.item.address != *source))
+        else {
+            continue;
+        };
+        let original =
+            step(&Item::new(source, copy.item.kind, Fields::new()), copy.class, StepKind::Create);
+        if let Some(record) = record(&original)
+            && read(&record).await?.is_some_and(|it| it["complete"] == true)
+            && read(&original.item.address).await?.is_none()
+        {
+            originals.push(Step { ending: Some(Ending::Restore), ..original });
+        }
+    }
+    Ok(originals)
 }
 
 /// Adds to each creation what the object has or had: an alias that another entity has, an item that was deleted outside

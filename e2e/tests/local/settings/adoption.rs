@@ -103,6 +103,7 @@ fn a_rollback_returns_aliases_limits_and_mounts_to_what_they_were() {
         bao write identity/group-alias $at name=few canonical_id=$($id identity/group name=staff type=external)
         bao write identity/entity-alias $at name=ann custom_metadata=a=b canonical_id=$($id identity/entity name=first)
         bao write pki/roles/web allowed_domains=a.test max_ttl=1h; bao write old/a b=c
+        bao policy read default | bao policy write p1 -; bao write pki/roles/r1 ttl=1h; bao write identity/group name=g1
         bao secrets enable transit; bao write -f transit/keys/k; bao secrets enable -path=ca pki
         bao write ca/root/generate/internal common_name=r key_type=ec; bao secrets enable kv-v2
         bao write ca/issuer/default issuer_name=r usage=issuing-certificates ocsp_servers=http://a.test
@@ -127,14 +128,17 @@ fn a_rollback_returns_aliases_limits_and_mounts_to_what_they_were() {
     let state = || {
         in_production(&home, "
         for path in identity/group/name/staff identity/entity/name/first pki/roles/web old/a auth/approle/role/a/role-id \
-            auth/approle/role/b transit/keys/k; do bao read -format=yaml -field=data $path; done | grep -Ev 'update_time|modify_index|merged_from'")
+            auth/approle/role/b transit/keys/k pki/roles/r1 identity/group/name/g1 sys/policy/p1
+        do bao read -format=yaml -field=data $path; done | grep -Ev 'update_time|modif|merged_from'")
     };
     let before = state();
     release(
         "new",
-        "moved: [{from: engines/old, to: engines/new}], groups: {staff: {alias: {userpass: all}}}, \
+        "moved: [{from: engines/old, to: engines/new}, {from: policies/p1, to: policies/p2}, \
+        {from: groups/g1, to: groups/g2}, {from: pki/roles/r1, to: pki/roles/r2}], \
+        policies: {p2: 'path \"a\" { policy = \"read\" }'}, groups: {g2: {}, staff: {alias: {userpass: all}}}, \
         entities: {second: {aliases: {userpass: ann}}}, external: {engines: [transit]}, \
-        paths: {transit/keys/k/config: {deletion_allowed: true}, \
+        paths: {transit/keys/k/config: {deletion_allowed: true}, pki/roles/r2: {ttl: 2h}, \
         pki/roles/web: {allowed_domains: [a.test], max_ttl: 2h}, auth/approle/role/a: {role_id: second}}",
     );
     let taken = in_production(&home, "bao read identity/entity/name/second");
