@@ -73,7 +73,14 @@ impl Service {
         let base = other.map_or_else(|| own_address(id, &region), Web::to_string);
         let client = |options: ClientOptions| {
             // `Web` allows plain HTTP only on the local machine.
-            let options = options.with_allow_http(other.is_some_and(|web| !web.tls()));
+            let options = match other.filter(|it| !it.tls()) {
+                // A proxy would see the key. Naming one that excludes every host overrides `HTTP_PROXY`.
+                Some(_) => options
+                    .with_allow_http(true)
+                    .with_proxy_url(&base)
+                    .with_proxy_excludes("*,0.0.0.0/0,::/0"),
+                None => options,
+            };
             let http = ReqwestConnector::default().connect(&options);
             http.map_err(|error| NoClient(chain(&error)))
         };

@@ -84,7 +84,10 @@ impl Service {
         other: Option<&Web>,
         account: Account,
     ) -> Result<Self, NoClient> {
-        let http = reqwest::Client::builder()
+        // A proxy would see the credentials in a plain HTTP request.
+        let builder = reqwest::Client::builder();
+        let builder = if other.is_some_and(|it| !it.tls()) { builder.no_proxy() } else { builder };
+        let http = builder
             .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(CONNECTING)

@@ -9,6 +9,7 @@ use aws_lc_rs::hmac::{HMAC_SHA256, Key, sign};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
+use reqwest::redirect::Policy;
 use serde_json::json;
 use vaultyard_delivery::log::Entry;
 use vaultyard_durable as durable;
@@ -55,7 +56,7 @@ pub(crate) fn pass_over(
 async fn send_all(context: &DeliveryContext<'_>, webhook: &Webhook) -> Result<(), Failure> {
     let sent = sent_counts(context.folder)?;
     let secret = secret(&webhook.secret_file)?;
-    let http = reqwest::Client::builder().timeout(TIMEOUT).build().map_err(failed)?;
+    let http = client()?;
     for environment in &context.folder.environments()? {
         let log = context.folder.log(environment)?;
         let known = sent.get(environment.as_str()).copied().unwrap_or_default();
@@ -66,6 +67,15 @@ async fn send_all(context: &DeliveryContext<'_>, webhook: &Webhook) -> Result<()
         }
     }
     Ok(())
+}
+
+/// Returns a client that follows only 307 and 308. Other redirects turn a POST into a GET without the entry.
+fn client() -> Result<reqwest::Client, Failure> {
+    let policy = Policy::custom(|attempt| match attempt.status().as_u16() {
+        307 | 308 => Policy::default().redirect(attempt),
+        _ => attempt.stop(),
+    });
+    reqwest::Client::builder().redirect(policy).timeout(TIMEOUT).build().map_err(failed)
 }
 
 /// Reads the secret: `whsec_` followed by base64, as Standard Webhooks specifies, or else raw bytes.
@@ -99,7 +109,11 @@ async fn send(
         .body(body);
     // The URL may contain a secret.
     let unsent = |error: reqwest::Error| Failure::text(Kind::Failed, chain(&error.without_url()));
-    request.send().await.and_then(reqwest::Response::error_for_status).map_err(unsent).map(drop)
+    let status = request.send().await.map_err(unsent)?.status();
+    status
+        .is_success()
+        .then_some(())
+        .ok_or_else(|| Failure::text(Kind::Failed, format!("it responded with {status}")))
 }
 
 fn signature(secret: &Key, id: &str, time: &str, body: &str) -> String {
@@ -109,7 +123,28 @@ fn signature(secret: &Key, id: &str, time: &str, body: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::io::{BufRead, BufReader, Write};
+
     use super::*;
+
+    #[tokio::test]
+    async fn only_a_redirect_that_keeps_the_body_is_followed() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            for (status, mut stream) in
+                [307, 302, 200].into_iter().zip(listener.incoming().flatten())
+            {
+                BufReader::new(&stream).lines().map(Result::unwrap).find(String::is_empty);
+                write!(
+                    stream,
+                    "HTTP/1.1 {status} X\r\nlocation: /{status}\r\nconnection: close\r\n\r\n"
+                )
+                .unwrap();
+            }
+        });
+        assert_eq!(client().unwrap().post(url).send().await.unwrap().status(), 302);
+    }
 
     /// The example of the specification's own libraries.
     #[test]

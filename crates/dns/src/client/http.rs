@@ -47,7 +47,10 @@ impl JsonApi {
         base: String,
         credential: (&'static str, Secret),
     ) -> Result<Self, NoClient> {
-        let http = reqwest::Client::builder()
+        // A proxy would see the credentials in a plain HTTP request.
+        let builder = reqwest::Client::builder();
+        let builder = if base.starts_with("http://") { builder.no_proxy() } else { builder };
+        let http = builder
             .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(CONNECTING)
