@@ -35,7 +35,7 @@ fn passes(flags: &str, environment: Vec<(String, String)>, edits: &str) {
 }
 
 #[test]
-fn the_repository_for_eks_can_be_delivered() {
+fn the_repository_for_eks_passes_a_dry_run() {
     let (_machines, aws) = (Machines::shared(), Aws::start());
     let flags = format!(
         "--platform eks --account 123456789012 --region {REGION} --hosted-zone /hostedzone/Z0"
@@ -51,7 +51,7 @@ fn the_repository_for_eks_can_be_delivered() {
 }
 
 #[test]
-fn the_repository_for_aks_can_be_delivered() {
+fn the_repository_for_aks_passes_a_dry_run() {
     let (_machines, azure) = (Machines::shared(), Azure::start());
     let pebble = block_on(Pebble::credulous(Ipv4Addr::LOCALHOST.into()));
     let flags = format!(
@@ -71,7 +71,7 @@ fn the_repository_for_aks_can_be_delivered() {
 }
 
 #[test]
-fn the_repository_for_openshift_can_be_delivered() {
+fn the_repository_for_openshift_passes_a_dry_run() {
     let _machines = Machines::shared();
     passes("--platform openshift", Vec::new(), "");
 }

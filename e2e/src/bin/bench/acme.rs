@@ -9,9 +9,6 @@ use crate::Effort;
 use crate::report::{Report, Row};
 use crate::samples::Samples;
 
-/// cert-manager's seconds for one order and for 30 at five per minute, measured in a separate setup.
-const ONE: f64 = 62.4;
-const THIRTY: f64 = 360.0;
 const MANY: u32 = 30;
 
 pub(crate) fn run(effort: Effort) -> Report {
@@ -19,20 +16,20 @@ pub(crate) fn run(effort: Effort) -> Report {
     let one: Samples = (0..effort.choose(10, 1)).flat_map(|_| ordered(&authority, 1)).collect();
     let many: Samples =
         (0..effort.choose(5, 1)).map(|_| last(&ordered(&authority, MANY))).collect();
-    let row = |what: &str, ours: &Samples, theirs: f64, goal: f64| {
+    let row = |what: &str, ours: &Samples, goal: f64| {
         let said = format!("{:.2} s, max {:.2} s", ours.median(), ours.max());
-        let row = Row::new(what, said, format!("{theirs:.0} s")).ratio(ours.median() / theirs);
+        let row = Row::new(what, said, "-".to_owned());
         row.goal(&format!("< {goal:.0} s"), ours.median() < goal)
     };
     Report {
-        against: "cert-manager (not side by side)",
+        against: "no peer",
         rows: vec![
-            row("one certificate", &one, ONE, 3.0),
-            row(&format!("the last of {MANY} concurrent orders"), &many, THIRTY, 15.0),
+            row("one certificate", &one, 3.0),
+            row(&format!("the last of {MANY} concurrent orders"), &many, 15.0),
         ],
         notes: vec![format!(
             "Medians of {} and {} runs. Each order uses a new account and its own host name. Pebble validates \
-             challenges immediately. cert-manager was measured in a separate setup.",
+             challenges immediately.",
             one.count(),
             many.count()
         )],
