@@ -1,8 +1,5 @@
 //! Seals and unseals a cluster, and pauses and resumes its automation. Each operation stores its request in one write
 //! and then only waits, so it can be repeated after any interruption.
-//!
-//! Only `unseal` needs an approved maintenance. `seal` and `pause` cannot wait for one, and `resume` only returns to
-//! the approved state.
 
 use std::time::Duration;
 
@@ -12,6 +9,7 @@ use vaultyard_api::Status;
 use vaultyard_model::duration::Short;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_plan::holds::{Hold, Holds};
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::shell::quoted;
@@ -39,9 +37,6 @@ pub(crate) enum HoldKind {
 pub(crate) trait HoldStore: Guarded {
     /// Returns the cluster's name.
     async fn cluster_name(&self) -> Result<String>;
-
-    /// Returns the stored requests.
-    async fn holds(&self) -> Result<Holds>;
 
     /// Stores or lifts a hold.
     async fn store(&self, kind: HoldKind, hold: Option<&Hold>) -> Result<()>;
@@ -105,13 +100,13 @@ impl HoldAdmin {
 
     /// Returns the cluster's seal. Fails if protection forbids [`unseal`](Self::unseal).
     pub async fn plan_unseal(&self) -> Result<Option<Hold>> {
-        self.store.refuse_if_protected().await?;
+        self.store.permit(Operation::Unseal).await?;
         Ok(self.store.holds().await?.seal)
     }
 
     /// Lifts the seal, and waits for a leader. Returns `false` if the cluster is stopped.
     pub async fn unseal(&self, progress: &Progress) -> Result<bool> {
-        self.store.refuse_if_protected().await?;
+        self.store.permit(Operation::Unseal).await?;
         self.store.store(HoldKind::Seal, None).await?;
         self.record("unseal", progress).await;
         let serves = |status: &Status| status.seal().is_none() && status.leader().is_some();

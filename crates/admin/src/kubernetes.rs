@@ -11,6 +11,7 @@ mod empty_fields;
 pub(crate) mod environment;
 mod exact_spec;
 pub mod exec;
+mod guard;
 pub mod held_requests;
 mod holds;
 mod import;
@@ -43,6 +44,7 @@ use vaultyard_api::Status;
 use vaultyard_controllers::{declared, version_change};
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
+use vaultyard_plan::operation::Operation;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::failed;
@@ -58,7 +60,7 @@ use vaultyard_vault::verification::replay::Replayed;
 use self::connect::ClusterHandle;
 use crate::{
     AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions,
-    DestroyPlan, Endpoint, KubernetesLocation, Location, Observation, Plan, Protection,
+    DestroyPlan, Endpoint, Guarded, KubernetesLocation, Location, Observation, Plan, Protection,
     ProxyStatus, RestorePlan, Result, settings,
 };
 
@@ -86,15 +88,17 @@ impl Kubernetes {
         &self,
         work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
     ) -> Result<T> {
-        self.refuse_sealed().await?;
+        self.permit(Operation::LogIn).await?;
         let run = async |client: &_, login| settings::with_login(client, login, work).await;
         login::as_administrator(self.cluster().await?, run).await?
     }
 
-    /// Fails if the cluster is sealed.
-    pub async fn refuse_sealed(&self) -> Result<()> {
-        let ClusterHandle { api, names } = self.cluster().await?;
-        holds::refuse_sealed(api, names).await
+    /// Returns the name of the kubeconfig context, unless the configuration is that of a pod.
+    pub fn context(&self) -> Option<String> {
+        self.location
+            .context
+            .clone()
+            .or_else(|| Api::current_context(&connect::paths(&self.location)))
     }
 
     /// Returns the API client.
@@ -148,7 +152,7 @@ impl ClusterAdmin for Kubernetes {
     }
 
     async fn log_in(&self) -> Result<AdminSession> {
-        self.refuse_sealed().await?;
+        self.permit(Operation::LogIn).await?;
         login::log_in(self.cluster().await?).await
     }
 
@@ -176,10 +180,7 @@ impl ClusterAdmin for Kubernetes {
         secrets: &Secrets,
         progress: &Progress,
     ) -> Result<Outcome> {
-        if self.caller == Caller::User {
-            let ClusterHandle { api, names } = self.cluster().await?;
-            protection::by_hand(api, names).await?;
-        }
+        self.permit(Operation::ApplySettings).await?;
         self.with_api(async |api| settings::apply(api, plan, secrets, progress).await).await
     }
 
@@ -193,8 +194,9 @@ impl ClusterAdmin for Kubernetes {
 
     async fn authorize(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {
         let release = request.release(progress).await?;
-        holds::refuse_sealed(self.api().await?, &Names::for_cluster(&request.document.cluster))
-            .await?;
+        let (api, names) =
+            (self.api().await?.clone(), Names::for_cluster(&request.document.cluster));
+        ClusterHandle { api, names }.permit(Operation::Apply).await?;
         protection::change(self.api().await?, &request.document.cluster, release).await
     }
 
@@ -223,7 +225,7 @@ impl ClusterAdmin for Kubernetes {
         request: &ApplyRequest,
         progress: &Progress,
     ) -> Result<()> {
-        self.refuse_sealed().await?;
+        crate::holds::refuse_sealed(&self.holds().await?)?;
         rollback::Steps::new(self, restore, request, progress).await?.check().await
     }
 

@@ -18,6 +18,7 @@ mod published;
 mod record;
 pub mod repair;
 mod request;
+mod restore;
 mod rollback;
 mod rollout_progress;
 mod saved_plan;

@@ -28,6 +28,7 @@ use vaultyard_daemon::state::{self, LocalState};
 use vaultyard_daemon::{change, document, snapshots};
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::identities;
@@ -42,9 +43,11 @@ use vaultyard_vault::verification::replay::Replayed;
 
 pub use self::start::until_restarted;
 use crate::endpoint::refuse_login_to_copy;
+use crate::holds::refuse_sealed;
 use crate::{
     AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions,
-    DestroyPlan, Endpoint, Location, Observation, Plan, Protection, RestorePlan, Result, settings,
+    DestroyPlan, Endpoint, Guarded, Location, Observation, Plan, Protection, RestorePlan, Result,
+    settings,
 };
 
 /// The timeout for listing the snapshots in a bucket.
@@ -82,7 +85,7 @@ impl Local {
         work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
     ) -> Result<T> {
         self.locate().await?;
-        self.refuse_sealed()?;
+        self.permit(Operation::LogIn).await?;
         let known = self.known()?;
         let roots = read_text(&known.state.paths().pki().join("ca/root.crt"))?;
         let tls = client_config(roots.as_bytes(), None, &["http/1.1"]).map_err(failed)?;
@@ -157,7 +160,7 @@ impl ClusterAdmin for Local {
 
     async fn log_in(&self) -> Result<AdminSession> {
         let known = self.known()?;
-        self.refuse_sealed()?;
+        self.permit(Operation::LogIn).await?;
         refuse_login_to_copy(&known.document.cluster)?;
         let LoggedIn { login, server, .. } = login::log_in(&known).await?;
         Ok(AdminSession { login, host: server.to_string() })
@@ -183,7 +186,7 @@ impl ClusterAdmin for Local {
         secrets: &Secrets,
         progress: &Progress,
     ) -> Result<Outcome> {
-        self.guard()?;
+        self.permit(Operation::ApplySettings).await?;
         self.with_api(async |api| settings::apply(api, plan, secrets, progress).await).await
     }
 
@@ -196,8 +199,7 @@ impl ClusterAdmin for Local {
     }
 
     async fn authorize(&self, _: &ApplyRequest, _: &Progress) -> Result<()> {
-        self.refuse_sealed()?;
-        self.guard()
+        self.permit(Operation::Apply).await
     }
 
     async fn plan(&self, request: &ApplyRequest, _: &Progress) -> Result<Plan> {
@@ -205,7 +207,6 @@ impl ClusterAdmin for Local {
     }
 
     async fn apply(&self, request: &ApplyRequest, progress: &Progress) -> Result<Applied> {
-        self.refuse_sealed()?;
         apply::apply(self, request, progress).await
     }
 
@@ -214,7 +215,7 @@ impl ClusterAdmin for Local {
     }
 
     async fn up(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {
-        self.refuse_sealed()?;
+        refuse_sealed(&self.holds().await?)?;
         start::up(self, request, progress).await
     }
 
@@ -228,7 +229,7 @@ impl ClusterAdmin for Local {
         request: &ApplyRequest,
         progress: &Progress,
     ) -> Result<()> {
-        self.refuse_sealed()?;
+        refuse_sealed(&self.holds().await?)?;
         rollback::check(self, restore, request, progress).await
     }
 

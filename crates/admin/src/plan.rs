@@ -1,7 +1,7 @@
 //! The descriptions of operations, for a user to confirm.
 
 use serde_json::Value;
-use vaultyard_model::Cluster;
+use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::quorum::Census;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::repair::COPY;
@@ -39,12 +39,14 @@ pub struct RestorePlan {
     pub offline: bool,
     /// The servers, if some of them may still have data although quorum is lost.
     pub remains: Option<Census>,
+    /// The version of the temporary server that opens the snapshot first; `None` to skip that test.
+    pub test_with: Option<Version>,
 }
 
 impl RestorePlan {
     /// Describes what is lost.
     pub fn warning(&self) -> String {
-        let Self { cluster, snapshot, taken, offline, remains } = self;
+        let Self { cluster, snapshot, taken, offline, remains, .. } = self;
         if let Some(census) = remains {
             let newer = census.survivor().map(|it| {
                 format!(" `vaultyard recover` would keep the data of {} instead.", it.name)
@@ -64,7 +66,8 @@ impl RestorePlan {
         } else {
             format!(
                 "This replaces all data of the cluster \"{cluster}\" with the snapshot {snapshot}. Everything that \
-                 was written after {taken} is lost, including leases and tokens."
+                 was written after {taken} is lost, including leases and tokens. If there was a rekey since, the former \
+                 key shares become valid again. The current data is first saved in a new snapshot, if possible."
             )
         }
     }

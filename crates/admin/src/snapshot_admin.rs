@@ -5,6 +5,7 @@ use std::pin::Pin;
 
 use tokio::sync::oneshot;
 use vaultyard_daemon::restore_test::SnapshotUser;
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
@@ -16,7 +17,7 @@ use crate::local::Local;
 use crate::repair::ServerAdmin;
 use crate::secret_restore::{self, KvClient};
 use crate::wait::unless_sealed;
-use crate::{Guarded, Result, SecretRestorePlan};
+use crate::{Result, SecretRestorePlan};
 
 /// An isolated, temporary copy of a snapshot.
 pub struct OpenSnapshot {
@@ -81,7 +82,7 @@ pub enum SnapshotAdmin {
 impl SnapshotAdmin {
     /// Starts an isolated copy of a snapshot.
     pub async fn open(&self, name: &str, progress: &Progress) -> Result<SnapshotSession> {
-        self.guard().await?;
+        self.servers().permit(Operation::OpenSnapshot).await?;
         let session = match self {
             Self::Local(local) => local.open_snapshot(name, progress).await?,
             Self::Kubernetes(at) => {
@@ -101,11 +102,8 @@ impl SnapshotAdmin {
     ) -> Result<SecretRestorePlan> {
         secret_restore::check_path(path)?;
         // Opening the snapshot takes long, so first check that the cluster can be written to.
-        self.guard().await?;
-        let status = unless_sealed(match self {
-            Self::Local(local) => local.observe_servers().await?,
-            Self::Kubernetes(at) => at.observe_servers().await?,
-        })?;
+        self.servers().permit(Operation::RestoreSecrets).await?;
+        let status = unless_sealed(self.servers().observe_servers().await?)?;
         if let Some(lost) = status.lost_quorum() {
             let what = format!("cannot restore {path}: {}", lost.message);
             return Err(Failure::text(Kind::Refused, what));
@@ -129,14 +127,14 @@ impl SnapshotAdmin {
         plan: &SecretRestorePlan,
         progress: &Progress,
     ) -> Result<()> {
-        self.guard().await?;
+        self.servers().permit(Operation::RestoreSecrets).await?;
         self.with_cluster(async |live| secret_restore::apply(plan, live, progress).await).await
     }
 
-    async fn guard(&self) -> Result<()> {
+    fn servers(&self) -> &dyn ServerAdmin {
         match self {
-            Self::Local(local) => local.refuse_if_protected().await,
-            Self::Kubernetes(at) => at.refuse_if_protected().await,
+            Self::Local(local) => local,
+            Self::Kubernetes(at) => &**at,
         }
     }
 

@@ -51,3 +51,22 @@ pub struct MadeRootToken {
     /// The token's accessor.
     pub accessor: String,
 }
+
+/// The path at which `up` and an unsealer check the stored keys. The response is a [`KeyProblem`] or null.
+pub const KEY_CHECK: &str = "/v1/key-check";
+
+/// Why the stored keys cannot unseal the current data.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct KeyProblem {
+    /// The human-readable reason.
+    pub reason: String,
+    /// Whether it is an outage of the store or the KMS.
+    pub is_transient: bool,
+}
+
+impl std::fmt::Display for KeyProblem {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "cannot use the stored keys: {}", self.reason)
+    }
+}

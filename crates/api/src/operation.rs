@@ -4,6 +4,7 @@
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use vaultyard_plan::operation as table;
 
 use crate::Repair;
 use crate::object::VaultCluster;
@@ -60,15 +61,20 @@ pub enum Work {
 }
 
 impl Work {
-    /// Returns whether this is destructive, so that a protected environment requires an approved maintenance.
-    pub fn needs_approval(&self) -> bool {
-        matches!(
-            self,
-            Self::RestoreSnapshot { .. }
-                | Self::DeleteSnapshot { .. }
-                | Self::Rekey { .. }
-                | Self::Repair(_)
-        )
+    /// Returns the operation whose preconditions apply.
+    pub fn operation(&self) -> table::Operation {
+        match self {
+            Self::TakeSnapshot => table::Operation::TakeSnapshot,
+            Self::VerifySnapshot { .. } | Self::ProveSnapshot { .. } => {
+                table::Operation::VerifySnapshot
+            }
+            Self::RestoreSnapshot { .. } => table::Operation::RestoreSnapshot,
+            Self::ImportSnapshot { .. } => table::Operation::ImportSnapshot,
+            Self::DeleteSnapshot { .. } => table::Operation::DeleteSnapshot,
+            Self::Rekey { .. } => table::Operation::Rekey,
+            Self::Rewrap => table::Operation::Rewrap,
+            Self::Repair(repair) => repair.step.operation(),
+        }
     }
 
     /// Returns the snapshot that the operation uses.

@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use vaultyard_model::ServerName;
 use vaultyard_model::cluster::{AuditDevice, AuditKind};
-use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler};
+use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_plan::audit::{DeviceHealth, problem};
 
 /// How long a shutdown waits for the last entries to be delivered.
@@ -107,6 +107,11 @@ pub struct AuditReporter {
 }
 
 impl AuditReporter {
+    /// Returns why the server's entries are not being delivered.
+    pub fn problem(&self) -> Option<Waiting> {
+        problem(&self.server, &self.devices())
+    }
+
     fn devices(&self) -> Vec<DeviceHealth> {
         let all = self.deliveries.0.borrow();
         let own = all.iter().filter(|((server, _), _)| *server == self.server);
@@ -123,8 +128,7 @@ impl AuditReporter {
 #[async_trait]
 impl Reconciler for AuditReporter {
     async fn reconcile(&mut self, _: Timestamp) -> ReconcileOutcome {
-        let waiting = problem(&self.server, &self.devices());
-        ReconcileOutcome { did: None, waiting, next: REPORT_INTERVAL }
+        ReconcileOutcome { did: None, waiting: self.problem(), next: REPORT_INTERVAL }
     }
 
     fn found(&self) -> Option<String> {

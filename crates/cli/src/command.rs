@@ -22,6 +22,7 @@ mod login;
 mod logs;
 mod plan;
 mod plugins;
+mod preflight;
 mod render;
 mod repair;
 mod restart;
@@ -55,6 +56,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
     {
         wait(delivery::select::environment(&mut common, &mut command, &name))?;
     }
+    preflight::run(&mut common, &command)?;
     let common = &common;
     match (command, common.target) {
         (Command::Up(up), Local) => up::local::run(common, &up),
@@ -189,6 +191,14 @@ async fn with_progress<T>(
     let result = work(&progress).await;
     progress.end();
     result
+}
+
+/// Runs resumable work with a progress display, until Ctrl-C.
+async fn resumable<T>(
+    common: &Common,
+    work: impl AsyncFnOnce(&Progress) -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    with_progress(common, async |progress| interruptible(work(progress)).await).await
 }
 
 /// Runs work that can be abandoned at any point, until Ctrl-C.

@@ -4,6 +4,7 @@ use std::fmt::Write;
 use std::path::Path;
 
 use clap::{Arg, Command, CommandFactory};
+use vaultyard_plan::operation::{Approval, Operation, Preconditions, Response};
 
 use crate::arguments::Arguments;
 
@@ -119,4 +120,31 @@ fn add_options(command: &Command, wanted: impl Fn(&Arg) -> bool, page: &mut Stri
         let name = option.to_string().replace('|', "\\|");
         writeln!(page, "| `{name}` | {help} |").unwrap();
     }
+}
+
+#[test]
+fn the_page_of_preconditions_is_fresh() {
+    let word = |response| match response {
+        Response::Proceed => "",
+        Response::Warn => "warns",
+        Response::Wait => "waits",
+        Response::Refuse => "refused",
+    };
+    let rows = Operation::ALL.iter().map(|operation| {
+        let Preconditions { command, approval, if_sealed, without_keys } =
+            operation.preconditions();
+        let approval = match approval {
+            Approval::Required => "needs approval".to_owned(),
+            Approval::Exempt(reason) => format!("allowed: {reason}"),
+        };
+        format!("| `{command}` | {} | {} | {approval} |\n", word(if_sealed), word(without_keys))
+    });
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/preconditions.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let expected =
+        format!("{}---|\n{}", page.rsplit_once("---|\n").unwrap().0, rows.collect::<String>());
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        return std::fs::write(path, expected).unwrap();
+    }
+    assert_eq!(page, expected, "regenerate the page with UPDATE_GOLDEN=1");
 }

@@ -21,6 +21,7 @@ use vaultyard_keys::rekey::{Ports, Wanted, reinstate, rekey, rewrap};
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::Secret;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler};
+use vaultyard_plan::operation::Approval;
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::faults;
@@ -170,7 +171,7 @@ impl OperationReconciler {
     /// Checks that the operation is approved. The controller cannot check this, because the request could change before
     /// it runs.
     fn may_do(&self, work: &Work, now: Timestamp) -> Result<(), Failure> {
-        if !work.needs_approval() {
+        if work.operation().preconditions().approval != Approval::Required {
             return Ok(());
         }
         Allowed::new(protection::mounted()?, &self.declared.borrow(), now).by_hand()

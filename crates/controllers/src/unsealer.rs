@@ -38,6 +38,7 @@ use vaultyard_plan::reconcilers;
 use vaultyard_runtime::expiry::ExpiryCheck;
 use vaultyard_runtime::failure::{Failure, cannot, failed};
 use vaultyard_runtime::identities;
+use vaultyard_runtime::key_store::verifier::KeyVerifier;
 use vaultyard_runtime::ownership::Stores;
 use vaultyard_runtime::reconcilers::access::ServerClients;
 use vaultyard_runtime::reconcilers::served_certificate::Loading;
@@ -318,6 +319,11 @@ impl PodPorts {
             generation: watch::channel(0).1,
             observed: observed.clone(),
             holds: holds.clone(),
+            key_verifier: KeyVerifier::new(
+                pod.cluster.name.clone(),
+                (self.store.clone(), self.encryption.clone()),
+                session.clone(),
+            ),
             store: self.store,
             encryption: self.encryption,
             stores,
@@ -452,6 +458,7 @@ impl PodPorts {
         };
         let key_beside_data = ports.encryption.describe().key_beside_data;
         unsealer_api.begin(Begun {
+            key_verifier: ports.key_verifier.clone(),
             key_beside_data,
             observed: observed.clone(),
             looks,

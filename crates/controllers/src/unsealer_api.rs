@@ -10,6 +10,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tracing::{info, warn};
 use vaultyard_api::Listed;
+use vaultyard_api::keys::KEY_CHECK;
 use vaultyard_api::operation::Progress;
 use vaultyard_api::report::{AskedSnapshot, Report, Sources};
 use vaultyard_api::trust::TRUST;
@@ -22,6 +23,7 @@ use vaultyard_plan::reconcilers;
 use vaultyard_plan::shutdown::{HandOver, hand_over};
 use vaultyard_runtime::expiry::Expiries;
 use vaultyard_runtime::identities;
+use vaultyard_runtime::key_store::verifier::KeyVerifier;
 use vaultyard_runtime::metrics::server::{ServerSample, volume_bytes};
 use vaultyard_runtime::metrics::snapshots::SnapshotTimes;
 use vaultyard_target_kubernetes::Api;
@@ -38,6 +40,8 @@ use super::{ready, termination, unseal_log_sync};
 
 /// How long to wait for a server that can take over, as limited by the pod's termination grace period.
 const SUCCESSION: Duration = Duration::from_secs(25);
+/// The shortest interval between key checks. Callers are not authenticated, and a KMS bills each request.
+const KEY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the proxies may take to drain.
 const IN_FLIGHT: Duration = Duration::from_secs(10);
 /// How long a report waits for a fresh observation. This is less than the caller's timeout.
@@ -72,6 +76,7 @@ pub(crate) struct Begun {
     /// The progress of this unsealer's last operation, and the snapshots on its volume.
     pub(crate) operation: watch::Receiver<Option<Progress>>,
     pub(crate) kept_snapshots: watch::Receiver<Option<Vec<Listed>>>,
+    pub(crate) key_verifier: Arc<KeyVerifier>,
     /// The Kubernetes API client.
     pub(crate) api: Api,
     /// Whether the key-encryption key is stored with the keys that it encrypts.
@@ -114,6 +119,10 @@ impl UnsealerApi {
             "/metrics" => Some(self.metrics().await),
             "/drained" => Some(self.drained().await),
             TRUST => Some(self.trust()),
+            KEY_CHECK => {
+                let problem = self.begun.get()?.key_verifier.problem(KEY_CHECK_INTERVAL).await;
+                serde_json::to_vec(&problem).ok().map(probes::json)
+            }
             _ => None,
         }
     }

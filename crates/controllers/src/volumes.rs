@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 use vaultyard_manifest::bytes;
+use vaultyard_model::ServerName;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::labels::Component;
 use vaultyard_render::kubernetes::server_pod::DATA;
@@ -65,6 +66,20 @@ pub async fn pending(api: &Api, names: &Names) -> Result<Option<String>, ApiErro
         }
     }
     Ok(None)
+}
+
+/// Describes a server's claim if it was deleted, and exists only as long as the pod does.
+pub(crate) async fn terminating(
+    api: &Api,
+    names: &Names,
+    server: &ServerName,
+) -> Result<Option<String>, ApiError> {
+    let claim = Reference::within(VOLUME_CLAIM, names.namespace(), &format!("{DATA}-{server}"));
+    let object = api.get(&claim).await?.unwrap_or_default();
+    Ok(object["metadata"]["deletionTimestamp"].is_string().then(|| format!(
+        "{claim} is terminating, so its data and snapshots would be deleted with the pod; \
+         if other servers have the data, run `vaultyard replace {server}`, and otherwise first back it up"
+    )))
 }
 
 /// Returns why a claim's volume is still smaller than requested.

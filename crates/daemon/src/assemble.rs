@@ -198,6 +198,7 @@ pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<A
         end: channels.end.clone(),
         change: Some(change),
         authority: Some(target_ports.prepared.known()),
+        key_verifier: Some(cluster_reconcilers.ports.key_verifier.clone()),
         repairer: Some(repairer),
         renewals: Some(channels.renewals.clone()),
         program: control::server::own_program(),

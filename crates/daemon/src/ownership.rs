@@ -15,6 +15,7 @@ use vaultyard_model::port::volume::Record;
 use vaultyard_runtime::failure::{Failure, bad_input};
 use vaultyard_runtime::key_store;
 use vaultyard_runtime::ownership::{Role, Stores};
+use vaultyard_runtime::progress::Progress;
 use vaultyard_target_local::StateDirectory;
 
 use crate::document;
@@ -51,8 +52,12 @@ fn instance(state: &StateDirectory) -> Instance {
 }
 
 /// Refuses a document that gives the cluster in this directory a store of another cluster. A store
-/// that the cluster already uses is never refused, because its servers must still start.
-pub async fn refuse_foreign(cluster: &Cluster, directory: &Path) -> Result<(), Failure> {
+/// that the cluster already uses only causes a warning, because its servers must still start.
+pub async fn refuse_foreign(
+    cluster: &Cluster,
+    directory: &Path,
+    progress: &Progress,
+) -> Result<(), Failure> {
     let state = StateDirectory::open(directory).ok();
     let nobody = Instance { id: String::new(), cluster: String::new(), location: String::new() };
     let stores = stores_as(cluster, state.as_ref().map_or(nobody, instance), directory)?;
@@ -67,8 +72,12 @@ pub async fn refuse_foreign(cluster: &Cluster, directory: &Path) -> Result<(), F
             Role::Data => false,
         })
     };
-    let mut foreign = stores.foreign().await.into_iter();
-    let Some(foreign) = foreign.find(|it| is_new(it.role)) else { return Ok(()) };
+    let (new, lost): (Vec<_>, Vec<_>) =
+        stores.foreign().await.into_iter().partition(|it| is_new(it.role));
+    for store in lost {
+        progress.warn(format!("Warning: {store}. If that cluster has replaced this one, run `vaultyard down`: they would serve different data."));
+    }
+    let Some(foreign) = new.into_iter().next() else { return Ok(()) };
     // To recover a lost cluster from a snapshot, `up` starts empty servers that use its key store.
     let may_recover = in_use.is_none()
         && cluster.servers.bucket.is_none()

@@ -49,6 +49,20 @@ pub async fn test_restore<'a>(
     Ok(found(name, verified, Some(restored)))
 }
 
+/// Checks that a server of this version can open a snapshot. Records nothing, because the store may be full.
+pub async fn test_with(
+    version: Version,
+    stores: (&LocalState, &KeyStorage, &SnapshotRepository),
+    ring: &KeyRing,
+    name: &Name,
+    control: (&mut Stops, &Progress),
+) -> Result<(), Failure> {
+    let (verified, unlocked) = verify(stores, ring, name).await?;
+    let header = Header { version: version.to_string(), ..verified.header };
+    let (keys, directory) = (candidates(ring, header.rekey), TemporaryFolder::make()?);
+    with_copy(stores.0, directory, &keys, (&header, unlocked), None, control).await.map(drop)
+}
+
 /// The channels to the user of an opened snapshot.
 pub struct SnapshotUser {
     /// Receives the access to the copy, and the path of the server binary.

@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tracing::{info, warn};
+use vaultyard_audit::Deliveries;
 use vaultyard_engine::departure::stays_out;
 use vaultyard_engine::supervisor::Supervised;
 use vaultyard_keys::fault::FaultHook;
@@ -20,10 +21,12 @@ use vaultyard_model::port::reconciler::Report;
 use vaultyard_model::port::rollout::{Rollout, RolloutPosition, VersionChange};
 use vaultyard_model::port::server::Operator;
 use vaultyard_model::{Cluster, ServerName, Version, chain};
+use vaultyard_plan::audit::removal_hold;
 use vaultyard_plan::shutdown::{HandOver, hand_over};
 use vaultyard_plan::versions;
 use vaultyard_proxy::Handle;
 use vaultyard_runtime::faults::around;
+use vaultyard_runtime::key_store::verifier::KeyVerifier;
 use vaultyard_runtime::snapshots::Moment;
 use vaultyard_target_local::LocalLauncher;
 
@@ -60,6 +63,8 @@ pub(crate) struct LocalRollout {
     pub(crate) proxy: Handle,
     /// The key storage, and the report of the key check.
     pub(crate) key_storage: (KeyStorage, watch::Receiver<Report>),
+    pub(crate) key_verifier: Arc<KeyVerifier>,
+    pub(crate) audit: Deliveries,
     /// The latest observation.
     pub(crate) observed: watch::Receiver<Option<Observed>>,
     /// The declared cluster.
@@ -149,6 +154,12 @@ impl Rollout for LocalRollout {
         let not_now = |why: &str| refused(&format!("replace {server}"), why.to_owned());
         let processes = self.processes();
         let process = processes.get(server).ok_or_else(|| not_now("there is no such server"))?;
+        // The unsealers have the shares in memory, so an outage of the store does not matter.
+        if let Some(problem) =
+            self.key_verifier.problem(Duration::ZERO).await.filter(|it| !it.is_transient)
+        {
+            return Err(not_now(&problem.to_string()));
+        }
         if leads {
             self.keep_rollback_path(version).await?;
         }
@@ -214,6 +225,10 @@ impl Rollout for LocalRollout {
         };
         if usize::from(desired_servers) + 1 != self.processes().len() {
             return Err(not_now("it does not have the highest ordinal"));
+        }
+        self.audit.flush().await;
+        if let Some(reason) = self.audit.reporter(server).problem().and_then(removal_hold) {
+            return Err(not_now(&reason));
         }
         if self.may_lead(server).await.ok_or_else(|| not_now("the servers cannot be observed"))? {
             return Err(not_now("it is the leader, or the leader is unknown"));

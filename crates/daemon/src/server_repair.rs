@@ -50,7 +50,7 @@ impl Repairer {
             RepairStep::HandOver => {
                 let _excluded = self.proxy.exclude(server);
                 drain(&self.proxy, server).await;
-                let why = "it hands over leadership for a compaction";
+                let why = "it hands over leadership before it is rebuilt";
                 process.restart(Signal::Terminate, why).await.map_err(failed)?;
             }
             RepairStep::Promote => {

@@ -18,11 +18,13 @@
 //! shares, newest first, and the next rekey determines which ones the server accepts. Nothing is ever deleted, because
 //! a snapshot needs the keys that were valid when it was taken.
 
+mod marker;
+
 use std::sync::Arc;
 
 use jiff::Timestamp;
 use tracing::info;
-use vaultyard_model::access::{OWN_MOUNT, REKEY_FIELD, REKEY_PATH};
+use vaultyard_model::access::{OWN_MOUNT, REKEY_PATH};
 use vaultyard_model::port::clock::Random;
 use vaultyard_model::port::key_storage::{
     Create, KeyEncryption, KeyStorageError, KeyStore, ObjectName,
@@ -31,6 +33,7 @@ use vaultyard_model::port::server::{CallError, KeyKind};
 use vaultyard_model::{ClusterName, Secret};
 use vaultyard_vault::{Authorised, NewShares, Rotation, RotationProgress};
 
+pub use self::marker::RekeyMarker;
 use crate::envelope::{self, Expected, Header, Keys, OpenError, SealError, Split};
 use crate::fault::{FaultHook, points};
 use crate::initialise::is_key_mismatch;
@@ -168,7 +171,7 @@ pub async fn rekey(
     info!(%object, "stored the new keys; submitting them to the server for verification");
     ports.step("give-back", ports.give_back(&keys, &verification)).await?;
     ports.step("record", ports.record(number, &keys.header, now)).await?;
-    ports.step("mark", ports.mark(number)).await?;
+    ports.step("mark", ports.mark(number, &keys)).await?;
     Ok(keys.header)
 }
 
@@ -191,7 +194,7 @@ pub async fn reinstate(
     let same = old.shares.iter().map(Secret::duplicate).collect();
     let ReadBackKeys { keys, .. } = ports.keep(old, same, (number, split), now).await?;
     ports.record(number, &keys.header, now).await?;
-    ports.mark(number).await?;
+    ports.mark(number, &keys).await?;
     Ok(keys.header)
 }
 
@@ -362,8 +365,8 @@ impl Ports<'_> {
     }
 
     /// Records the rekey in the cluster, so that an unsealer can detect a store that was rolled back.
-    async fn mark(&self, number: u32) -> Result<(), RekeyError> {
-        let fields = [(REKEY_FIELD.to_owned(), number.to_string())].into();
+    async fn mark(&self, number: u32, keys: &Keys) -> Result<(), RekeyError> {
+        let RekeyMarker(fields) = RekeyMarker::new(number, keys);
         let marked = self.leader.write_kv(OWN_MOUNT, REKEY_PATH, &fields).await;
         marked.map_err(|error| RekeyError::Unrecorded {
             what: format!("{OWN_MOUNT}/{REKEY_PATH} in the cluster"),

@@ -49,6 +49,16 @@ pub fn problem(server: &ServerName, devices: &[DeviceHealth]) -> Option<Waiting>
     Some(Waiting { reason, stuck })
 }
 
+/// Returns why a server with this [`problem`] must not be removed. A loss of entries has already been reported.
+pub fn removal_hold(problem: Waiting) -> Option<String> {
+    (!problem.stuck).then(|| {
+        format!(
+            "{}; repair the device, or remove it from spec.audit to discard them",
+            problem.reason
+        )
+    })
+}
+
 /// Returns the plan's lines for the differences.
 pub(crate) fn changes(old: &Audit, new: &Audit) -> Vec<String> {
     let file =

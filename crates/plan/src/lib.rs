@@ -14,6 +14,7 @@
 //! | [`repair`] | when a step may change a server's data |
 //! | [`compaction`] | the next step of a compaction |
 //! | [`holds`] | what an operator's seal or pause suspends, and how it is reported |
+//! | [`operation`] | the preconditions of each operation |
 //! | [`capacity`] | when storage, leases or tokens need attention |
 //! | [`change`] | which document changes an existing cluster rejects |
 //! | [`production`] | why a cluster is not ready for production |
@@ -30,6 +31,7 @@ pub mod compaction;
 pub mod health_issue;
 pub mod history;
 pub mod holds;
+pub mod operation;
 pub mod plugins;
 pub mod production;
 pub mod proposal;

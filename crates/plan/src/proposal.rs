@@ -207,7 +207,9 @@ fn fewer(count: u8) -> String {
         1 => "the last server is".to_owned(),
         some => format!("the last {some} servers are, one at a time,"),
     };
-    format!("{who} removed from raft and stopped; their data is deleted.")
+    format!(
+        "{who} removed from raft and stopped; their data is deleted.\nAudit logs, snapshots and copies from a recovery on their volumes become unavailable."
+    )
 }
 
 /// Returns the plan text for adding servers.
@@ -386,6 +388,7 @@ Plan: 2 servers are added one at a time, each once the previous one is a voter."
 ~ the servers' configuration
 ~ spec.servers.replicas: 5 → 3
 Plan: the last 2 servers are, one at a time, removed from raft and stopped; their data is deleted.
+Audit logs, snapshots and copies from a recovery on their volumes become unavailable.
       3 servers are replaced one at a time, the leader last; requests wait briefly during the leader \
 change.";
         assert_eq!(scaled(5, 3, 5), expected);

@@ -7,6 +7,7 @@ use vaultyard_model::observed::{Observed, ServerSeen, State};
 use vaultyard_model::{ServerName, Version};
 
 use crate::health_issue::{self, HealthIssue};
+use crate::operation::Operation;
 use crate::shutdown::{HandOver, hand_over};
 
 /// A repeatable step on one server.
@@ -42,6 +43,11 @@ impl RepairStep {
     /// Returns whether the step runs in a serving cluster.
     pub fn needs_leader(self) -> bool {
         matches!(self, Self::TrimLog | Self::Wipe | Self::HandOver)
+    }
+
+    /// Returns the operation whose preconditions apply.
+    pub fn operation(self) -> Operation {
+        if self.needs_leader() { Operation::Compact } else { Operation::Recover }
     }
 
     /// Checks that the step is safe on `server` now.

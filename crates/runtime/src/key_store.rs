@@ -2,6 +2,7 @@
 
 pub mod shut;
 pub mod trial;
+pub mod verifier;
 
 use std::path::Path;
 use std::sync::Arc;

@@ -32,13 +32,15 @@ pub fn newest(all: &[StoredSnapshot], now: Timestamp) -> Option<Timestamp> {
     taken.filter(|taken| *taken <= now).max()
 }
 
-/// Returns the scheduled snapshots other than the newest `retain`.
+/// Returns the scheduled snapshots other than the newest `retain`, and the newest that has passed a restore test.
 pub fn surplus(all: &[StoredSnapshot], retain: usize) -> Vec<Name> {
     let scheduled =
         all.iter().filter(|kept| kept.header.as_ref().is_ok_and(|header| header.scheduled));
     let mut names: Vec<_> = scheduled.map(|kept| kept.name.clone()).collect();
     names.sort();
     names.truncate(names.len().saturating_sub(retain));
+    let tested = all.iter().filter(|it| it.verified_at.is_some()).map(|it| &it.name).max();
+    names.retain(|name| Some(name) != tested);
     names
 }
 
@@ -94,6 +96,15 @@ mod tests {
         assert!(is_due(None, hour, at(0)));
         assert!(!is_due(Some(at(100)), hour, at(3699)));
         assert!(is_due(Some(at(100)), hour, at(3700)));
+    }
+
+    #[test]
+    fn a_tested_snapshot_is_retained_until_a_newer_one_has_passed() {
+        let mut all = [1, 2, 3].map(|second| kept(second, true));
+        all[0].verified_at = Some(at(4));
+        assert_eq!(surplus(&all, 1), [Name::at(at(2))]);
+        all[2].verified_at = Some(at(5));
+        assert_eq!(surplus(&all, 1).len(), 2);
     }
 
     #[test]

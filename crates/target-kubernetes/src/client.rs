@@ -163,6 +163,11 @@ impl Api {
         read(paths).into_iter().flat_map(|it| it.contexts).map(|context| context.name).collect()
     }
 
+    /// Returns the current context of these kubeconfig files.
+    pub fn current_context(paths: &[PathBuf]) -> Option<String> {
+        read(paths).ok()?.current_context
+    }
+
     /// Creates an in-cluster client with the pod's service account.
     ///
     /// # Errors

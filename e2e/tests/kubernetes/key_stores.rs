@@ -40,7 +40,9 @@ pub(crate) fn keeps_snapshots_elsewhere(cluster: &Kube, bucket: &str) {
     assert!(proven.contains("unsealed with the cluster's keys"), "{proven}");
     let _ = run(&["restore", &name, "--yes", cluster.name()]);
     let _ = run(&["delete", &name, "--yes", cluster.name()]);
-    wait("the snapshot is told of no more", LISTED, || listed().is_empty().then_some(()));
+    wait("only the backup of the restore is listed", LISTED, || {
+        matches!(&listed()[..], [it] if it["name"] != name).then_some(())
+    });
 }
 
 /// Creates a Secret with these files, keyed by file name.

@@ -13,7 +13,7 @@ const GONE: [&str; 2] = ["the store holds no keys", "are missing from the key st
 
 /// Returns the current key store objects and the encryption key stored with them.
 #[track_caller]
-fn objects(cluster: &Kube) -> [Value; 3] {
+pub(crate) fn objects(cluster: &Kube) -> [Value; 3] {
     ["intent-0001", "keys-0001", "key-encryption"].map(|ending| {
         let name = format!("{}-{ending}", cluster.name());
         let object = cluster.object(&["secret", &name]).expect("the store holds it");
@@ -54,14 +54,14 @@ fn stays_sealed(cluster: &Kube, harm: impl FnOnce(&Kube, &[Value; 3]), reasons: 
 
 /// Creates the object, replacing any existing one.
 #[track_caller]
-fn put(cluster: &Kube, object: &Value) {
+pub(crate) fn put(cluster: &Kube, object: &Value) {
     delete(cluster, object);
     let file = cluster.write("object.json", &object.to_string());
     let _ = cluster.kubectl(&["create", "-f", &file]);
 }
 
 #[track_caller]
-fn delete(cluster: &Kube, object: &Value) {
+pub(crate) fn delete(cluster: &Kube, object: &Value) {
     let name = object["metadata"]["name"].as_str().unwrap();
     let meant = format!("{MAY_BE_DELETED}=true");
     let _ = cluster.try_kubectl(&["annotate", "secret", name, &meant]);

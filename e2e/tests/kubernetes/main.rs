@@ -29,6 +29,7 @@ mod permissions;
 mod platforms;
 mod plugins;
 mod pods;
+mod preconditions;
 mod public_certificate;
 mod questions;
 mod recipes;

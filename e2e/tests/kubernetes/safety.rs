@@ -77,7 +77,14 @@ fn a_slow_server_is_not_killed_while_it_restores() {
             wait_until_logged(&log, "applying snapshot");
             throttle(Duration::from_secs(20));
         });
-        cluster.vaultyard(&["snapshot", "restore", name.trim(), "--yes", cluster.name()])
+        cluster.vaultyard(&[
+            "snapshot",
+            "restore",
+            name.trim(),
+            "--without-test",
+            "--yes",
+            cluster.name(),
+        ])
     });
     assert_eq!(restored.code, Some(0), "{restored:#?}\n{}", cluster.all_there_is());
     cluster.wait_until_ready();

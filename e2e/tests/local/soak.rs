@@ -89,3 +89,8 @@ fn the_released_binary_is_upgraded_to_this_one_while_clients_write() {
     assert_eq!(cluster.faults_of(&journal), []);
     let _ = cluster.home().run(&["keys", "verify"]).done();
 }
+
+#[test]
+fn random_operations_lose_no_write() {
+    crate::sequences::random_operations_lose_no_write();
+}

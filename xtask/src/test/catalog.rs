@@ -9,10 +9,11 @@ use serde_json::Value;
 use crate::{builds, shell};
 
 /// The end-to-end tests and the Kubernetes contract tests of `make test`.
-const CORE: [&str; 5] = [
+const CORE: [&str; 6] = [
     "e2e/local::lifecycle::",
     "e2e/local::settings::judged::",
     "e2e/local::released::",
+    "e2e/local::sequences::",
     "e2e/kubernetes::lifecycle::",
     "target-kubernetes/real_cluster::",
 ];

@@ -23,10 +23,7 @@ use crate::KubernetesLocation;
 
 /// Creates the API client for a location, without sending a request.
 pub(crate) async fn api(location: &KubernetesLocation) -> Result<Api, Failure> {
-    let paths = match &location.kubeconfig {
-        Some(path) => vec![path.clone()],
-        None => kubeconfigs(),
-    };
+    let paths = paths(location);
     // Like kubectl, fall back to the in-cluster configuration, for example on a CI runner.
     let named = location.kubeconfig.is_some() || location.context.is_some();
     let in_pod = system::variable("KUBERNETES_SERVICE_HOST").is_some();
@@ -69,6 +66,11 @@ fn is_too_old(version: &str) -> bool {
 /// Returns whether the default kubeconfig has this context.
 pub fn has_context(name: &str) -> bool {
     Api::contexts(&kubeconfigs()).iter().any(|context| context == name)
+}
+
+/// Returns the kubeconfig paths of a location.
+pub(super) fn paths(location: &KubernetesLocation) -> Vec<PathBuf> {
+    location.kubeconfig.clone().map_or_else(kubeconfigs, |path| vec![path])
 }
 
 /// Returns the kubeconfig paths that kubectl uses.

@@ -13,6 +13,7 @@ use vaultyard_controllers::{rollout, trust};
 use vaultyard_manifest::KIND;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Dns, DnsPolicy, DnsProvider, Store};
+use vaultyard_plan::operation::Operation;
 use vaultyard_render::kubernetes::controllers;
 use vaultyard_render::kubernetes::labels::Component;
 use vaultyard_render::kubernetes::{Names, Release, workload};
@@ -25,9 +26,9 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 use self::objects::{delete, delete_claim, delete_kept, delete_orphans};
 pub(super) use self::objects::{delete_any, down, until_terminated};
 use super::connect::{self, ClusterHandle};
-use super::{Kubernetes, install, protection, retire};
+use super::{Kubernetes, install, retire};
 use crate::plan::stays_elsewhere;
-use crate::{DestroyOptions, DestroyPlan};
+use crate::{DestroyOptions, DestroyPlan, Guarded};
 
 /// How long pods may take to terminate: a server's grace period plus a margin.
 const DEADLINE: Duration = Duration::from_secs(180);
@@ -53,7 +54,7 @@ pub(super) async fn find(
         let names = connect::only(connect::names(&declared)?, namespace)?;
         (names.clone(), ClusterHandle { api: api.clone(), names }.document().await?)
     };
-    protection::by_hand(api, &names).await?;
+    ClusterHandle { api: api.clone(), names: names.clone() }.permit(Operation::Destroy).await?;
     Ok(Some((names, document)))
 }
 

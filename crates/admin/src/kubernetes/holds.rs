@@ -4,33 +4,18 @@ use async_trait::async_trait;
 use vaultyard_api::holds::{LIFTED, encode};
 use vaultyard_api::object::annotation::{PAUSED, SEALED};
 use vaultyard_api::{Phase, Status};
-use vaultyard_controllers::{declared, holds};
-use vaultyard_plan::holds::{Hold, Holds};
-use vaultyard_render::kubernetes::Names;
+use vaultyard_controllers::declared;
+use vaultyard_plan::holds::Hold;
 use vaultyard_runtime::failure::{Failure, Kind};
-use vaultyard_target_kubernetes::Api;
-use vaultyard_target_kubernetes::cluster::ClusterObject;
 
 use super::Kubernetes;
-use super::check::observe::seen;
 use crate::Result;
-use crate::holds::{self as shared, HoldKind, HoldStore};
-
-/// Fails if the cluster exists and a seal is requested. After `unseal`, `up` can repair a controller that is needed to
-/// lift the seal.
-pub(super) async fn refuse_sealed(api: &Api, names: &Names) -> Result<()> {
-    let object = seen(ClusterObject::new(api.clone(), names).read().await)?.flatten();
-    shared::refuse_sealed(&holds::requested(&object.unwrap_or_default()))
-}
+use crate::holds::{HoldKind, HoldStore};
 
 #[async_trait(?Send)]
 impl HoldStore for Kubernetes {
     async fn cluster_name(&self) -> Result<String> {
         Ok(self.cluster().await?.names.cluster().to_owned())
-    }
-
-    async fn holds(&self) -> Result<Holds> {
-        Ok(holds::requested(&self.cluster().await?.read().await?))
     }
 
     async fn store(&self, kind: HoldKind, hold: Option<&Hold>) -> Result<()> {

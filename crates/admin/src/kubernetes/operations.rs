@@ -20,7 +20,7 @@ use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::folder::Name;
 
 use super::connect::{self, ClusterHandle};
-use super::protection;
+use crate::Guarded;
 use crate::wait::refuse_rekey_unless;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -85,9 +85,7 @@ impl ClusterHandle {
         doing: &str,
         progress: &Progress,
     ) -> Result<Value, Failure> {
-        if work.needs_approval() {
-            protection::by_hand(&self.api, &self.names).await?;
-        }
+        self.permit(work.operation()).await?;
         let object = self.read().await?;
         if is_stopped(&object) {
             return Err(Failure::text(Kind::Failed, "the servers are stopped")

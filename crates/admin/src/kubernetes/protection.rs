@@ -25,7 +25,7 @@ async fn object(api: &Api, names: &Names) -> Result<Option<Value>, Failure> {
 }
 
 /// Refuses an action that requires an approved maintenance.
-pub async fn by_hand(api: &Api, names: &Names) -> Result<(), Failure> {
+pub(super) async fn require_maintenance(api: &Api, names: &Names) -> Result<(), Failure> {
     // If the user may not read the document, the controllers enforce this.
     if seen(declared::followed(api, names).await)?.is_none() {
         return Ok(());

@@ -9,6 +9,7 @@ use vaultyard_api::object::annotation::REPAIR_JOURNAL;
 use vaultyard_api::operation::{self, ASKED, Work};
 use vaultyard_api::{Repair, Status};
 use vaultyard_model::port::clock::Clock;
+use vaultyard_plan::operation::Operation;
 use vaultyard_plan::quorum::Presence;
 use vaultyard_plan::repair::RepairStep;
 use vaultyard_render::kubernetes::server_pod::DATA;
@@ -28,6 +29,8 @@ use crate::{ClusterAdmin, Guarded, Result};
 const CLAIM_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a deleted pod may remain.
 const TERMINATION_TIMEOUT: Duration = Duration::from_secs(300);
+/// How long a pod on a working node usually takes to terminate.
+const HINT_DELAY: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[async_trait(?Send)]
@@ -41,7 +44,7 @@ impl ServerAdmin for Kubernetes {
     }
 
     async fn perform(&self, step: RepairStep, server: &str, progress: &Progress) -> Result<()> {
-        self.refuse_if_protected().await?;
+        self.permit(step.operation()).await?;
         let cluster = self.cluster().await?;
         match step {
             RepairStep::HandOver => cluster.delete_pod(server, progress).await,
@@ -54,7 +57,7 @@ impl ServerAdmin for Kubernetes {
     }
 
     async fn replace_storage(&self, server: &str, progress: &Progress) -> Result<()> {
-        self.refuse_if_protected().await?;
+        self.permit(Operation::Replace).await?;
         self.cluster().await?.delete_volume(server, progress).await
     }
 
@@ -151,6 +154,7 @@ impl ClusterHandle {
         let hint =
             format!("if its node is lost, power the node off and run `kubectl delete node {node}`");
         let deadline = Instant::now() + TERMINATION_TIMEOUT;
+        let mut hint_at = Some(Instant::now() + HINT_DELAY);
         while read().await?["metadata"]["uid"] == uid {
             if Instant::now() >= deadline {
                 let what =
@@ -158,7 +162,10 @@ impl ClusterHandle {
                 return Err(Failure::text(Kind::NotInTime, what)
                     .hint(format!("{hint}; then run the command again")));
             }
-            progress.waiting(format!("waiting for the pod {server} to terminate; {hint}"));
+            if hint_at.take_if(|it| *it <= Instant::now()).is_some() {
+                progress.warn(format!("The pod {server} is still terminating; {hint}"));
+            }
+            progress.waiting(format!("waiting for the pod {server} to terminate"));
             sleep(POLL_INTERVAL).await;
         }
         Ok(())

@@ -3,14 +3,19 @@
 
 use vaultyard_api::operation::{WAITED_FOR, Work};
 use vaultyard_api::{Listed, Status};
+use vaultyard_model::Version;
+use vaultyard_plan::operation::Operation;
 use vaultyard_plan::quorum::Presence;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::snapshots::named;
 
 use super::Kubernetes;
+use super::connect::ClusterHandle;
 use super::operations::WHY;
 use crate::repair::{self, recover};
+use crate::restore::{oldest_reader, test_failed};
+use crate::rollback::report_backup;
 use crate::wait::until_ready;
 use crate::{Guarded, RestorePlan, Result};
 
@@ -19,10 +24,15 @@ pub(super) async fn plan(
     name: &str,
     progress: &Progress,
 ) -> Result<RestorePlan> {
-    kubernetes.refuse_if_protected().await?;
+    kubernetes.permit(Operation::RestoreSnapshot).await?;
     let found = kubernetes.cluster().await?;
-    let Listed { name, taken, server, bucket, .. } = found.snapshot(Some(name)).await?;
+    let Listed { name, taken, server, bucket, version, .. } = found.snapshot(Some(name)).await?;
     let remains = recover::remains(kubernetes, progress).await?;
+    let (status, version) = (found.status().await?, version.unwrap_or_default());
+    // Without a leader, the restore runs in a temporary server anyway. A pod tests no snapshot of a later patch release.
+    let test_with = oldest_reader(&status, &version)?.filter(|oldest| {
+        status.leader().is_some() && Version::new(&version).is_ok_and(|it| it <= *oldest)
+    });
     let mut unreachable = remains.iter().flat_map(|census| census.with(Presence::Unreachable));
     if let Some(holder) =
         unreachable.find(|it| bucket.is_none() && server.as_ref() == Some(&it.name))
@@ -38,7 +48,14 @@ pub(super) async fn plan(
     drop(unreachable);
     let (cluster, taken) =
         (found.names.cluster().to_owned(), taken.unwrap_or_else(|| "-".to_owned()));
-    Ok(RestorePlan { cluster, snapshot: named(&name)?, taken, offline: remains.is_some(), remains })
+    Ok(RestorePlan {
+        cluster,
+        snapshot: named(&name)?,
+        taken,
+        offline: remains.is_some(),
+        remains,
+        test_with,
+    })
 }
 
 pub(super) async fn restore(
@@ -65,10 +82,25 @@ pub(super) async fn restore(
             |status: &Status| status.servers.iter().all(|it| it.initialized == Some(false));
         repair::until(kubernetes, progress, are_empty).await?;
     }
+    if plan.test_with.is_some() {
+        let test = Work::ProveSnapshot { name: name.clone() };
+        found.request(test, "is testing the snapshot", progress).await.map_err(test_failed)?;
+    }
+    back_up(found, progress).await?;
     found.request(Work::RestoreSnapshot { name }, "is restoring the snapshot", progress).await?;
     let next = async || found.poll().await;
     until_ready((WAITED_FOR.unsigned_abs(), WHY), progress, next, async |_: &Status| Ok(true))
         .await?;
     progress.say(format!("{} has the data of {}", plan.cluster, plan.taken));
+    Ok(())
+}
+
+/// Takes a snapshot of the current data, if that is possible.
+pub(super) async fn back_up(cluster: &ClusterHandle, progress: &Progress) -> Result<()> {
+    if cluster.status().await?.leader().is_some() {
+        let taken =
+            cluster.request(Work::TakeSnapshot, "is saving the current data", progress).await;
+        report_backup(taken.map(|it| it["name"].as_str().unwrap_or_default().to_owned()), progress);
+    }
     Ok(())
 }

@@ -11,6 +11,7 @@ use vaultyard_controllers::declared::{self, STOPPED};
 use vaultyard_controllers::rollback::{self, ROLLBACK};
 use vaultyard_controllers::rollout;
 use vaultyard_manifest::KIND;
+use vaultyard_plan::operation::Operation;
 use vaultyard_render::kubernetes::Release;
 use vaultyard_render::kubernetes::config_map::ROLLBACK_FILE;
 use vaultyard_render::kubernetes::labels::Component;
@@ -24,9 +25,10 @@ use vaultyard_target_kubernetes::kind::{CONFIG_MAP, STATEFUL_SET};
 
 use super::connect::ClusterHandle;
 use super::destroy::until_terminated;
-use super::{Kubernetes, apply, install, protection};
-use crate::ApplyRequest;
-use crate::rollback::{refuse_other_version, report_backup};
+use super::restore::back_up;
+use super::{Kubernetes, apply, install};
+use crate::rollback::refuse_other_version;
+use crate::{ApplyRequest, Guarded};
 
 const PAUSE: Duration = Duration::from_millis(250);
 /// How long the cluster controller may take to accept the old version.
@@ -55,10 +57,10 @@ impl<'a> Steps<'a> {
     }
 
     pub(super) async fn run(&self) -> Result<(), Failure> {
-        protection::by_hand(&self.found.api, &self.found.names).await?;
+        self.found.permit(Operation::RollBack).await?;
         let object = self.found.read().await?;
         if !self.is_begun(&object) {
-            self.back_up().await?;
+            back_up(self.found, self.progress).await?;
         }
         self.declare(&object, &declared::read(&object, &self.found.names)?).await?;
         self.request.edit_file()?;
@@ -87,18 +89,6 @@ impl<'a> Steps<'a> {
             .request(Work::VerifySnapshot { name }, "is verifying the snapshot", self.progress)
             .await
             .map(drop)
-    }
-
-    async fn back_up(&self) -> Result<(), Failure> {
-        if self.found.status().await?.leader().is_some() {
-            let taken = self
-                .found
-                .request(Work::TakeSnapshot, "is saving the current data", self.progress)
-                .await;
-            let name = |taken: Value| taken["name"].as_str().unwrap_or("").to_owned();
-            report_backup(taken.map(name), self.progress);
-        }
-        Ok(())
     }
 
     /// Stops the servers and declares the old version. No data is discarded yet, so a failure

@@ -7,6 +7,7 @@ use vaultyard_daemon::plugins;
 use vaultyard_daemon::program::{self, Program};
 use vaultyard_manifest::Target;
 use vaultyard_model::cluster::{ConfigurationChange, Servers};
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::failed;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::{edit, waits};
@@ -15,7 +16,7 @@ use super::plan::{not_running, propose, refuse_removed, refuse_unreadable};
 use super::{Local, poll};
 use crate::rollout_progress::RolloutProgress;
 use crate::wait::until_ready;
-use crate::{Applied, ApplyRequest, Result, ServerChange};
+use crate::{Applied, ApplyRequest, Guarded, Result, ServerChange};
 
 pub(super) const CONTINUES: &str = "the rollout continues; `vaultyard status` shows its progress";
 
@@ -25,7 +26,7 @@ pub(super) async fn apply(
     request: &ApplyRequest,
     progress: &Progress,
 ) -> Result<Applied> {
-    local.guard()?;
+    local.permit(Operation::Apply).await?;
     let (mut known, control, cluster) =
         (local.known()?, local.control()?, &request.document.cluster);
     let reloads = propose(&known, cluster)?.configuration == ConfigurationChange::Reload;

@@ -11,6 +11,7 @@ use vaultyard_daemon::ownership;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Dns, DnsProvider, Store};
 use vaultyard_model::layout::API_PORT;
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, bad_input, failed};
 use vaultyard_runtime::names;
 use vaultyard_runtime::progress::Progress;
@@ -18,8 +19,8 @@ use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::StateDirectory;
 
 use super::{Local, stop};
-use crate::DestroyPlan;
 use crate::plan::stays_elsewhere;
+use crate::{DestroyPlan, Guarded};
 
 /// What happens to the unseal keys.
 enum Keys {
@@ -39,7 +40,7 @@ pub(super) async fn plan(local: &Local) -> Result<DestroyPlan, Failure> {
 }
 
 async fn inspect(local: &Local) -> Result<(StateDirectory, Option<Cluster>, Keys), Failure> {
-    local.guard()?;
+    local.permit(Operation::Destroy).await?;
     let state = StateDirectory::open(&local.directory()?).map_err(bad_input)?;
     let cluster = daemon::document::from_state(&state)?.map(|document| document.cluster);
     let keys = match &cluster {

@@ -1,21 +1,26 @@
 //! Restricts changes to a protected environment to its pipeline. On one machine this is advisory: any user with write
 //! access to the state directory can bypass it.
 
+use async_trait::async_trait;
 use jiff::Timestamp;
+use vaultyard_api::keys::KeyProblem;
+use vaultyard_daemon::holds;
 use vaultyard_durable as durable;
 use vaultyard_model::port::clock::Clock;
+use vaultyard_plan::holds::Holds;
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::state::paths::PROTECTED;
 
 use super::{Local, has_cluster};
-use crate::{Caller, Protection, Result};
+use crate::guard::reported_key_problem;
+use crate::{Caller, Guarded, Protection, Result};
 
 impl Local {
-    /// Refuses a manual change to a protected environment. Every operation that changes the cluster calls this; a
-    /// caller may also do so before it prompts.
-    pub fn guard(&self) -> Result<()> {
+    /// Refuses a manual change to a protected environment.
+    fn require_maintenance(&self) -> Result<()> {
         let directory = self.directory()?;
         // The file contains the end of the last maintenance, if there was one.
         let Ok(until) = std::fs::read_to_string(directory.join(PROTECTED)) else { return Ok(()) };
@@ -32,15 +37,36 @@ impl Local {
 
     /// Refuses to start a protected environment with another document than its last one.
     pub fn guard_start(&self, document: &Document) -> Result<()> {
-        match self.guard() {
+        match self.require_maintenance() {
             Err(refusal) if self.known()?.document.cluster != document.cluster => Err(refusal),
             _ => Ok(()),
         }
     }
 }
 
+#[async_trait(?Send)]
+impl Guarded for Local {
+    async fn check_approval(&self, _: Operation) -> Result<()> {
+        self.require_maintenance()
+    }
+
+    async fn holds(&self) -> Result<Holds> {
+        if !has_cluster(&self.directory()?) {
+            return Ok(Holds::default());
+        }
+        holds::read(self.state_directory()?.paths())
+    }
+
+    async fn key_problem(&self) -> Option<KeyProblem> {
+        let control = self.control().ok()?;
+        let status = control.status().await.ok()?;
+        status.servers.iter().find(|it| it.sealed == Some(false))?;
+        control.key_problem().await.unwrap_or_else(|_| reported_key_problem(&status))
+    }
+}
+
 pub(super) fn protect(local: &Local, protection: &Protection) -> Result<()> {
-    local.guard()?;
+    local.require_maintenance()?;
     let directory = local.directory()?;
     if !has_cluster(&directory) {
         return Ok(());
@@ -85,9 +111,9 @@ mod tests {
             ] {
                 assert_eq!(result.unwrap_err().kind(), Kind::Refused);
             }
-            delivery.guard().unwrap();
+            delivery.require_maintenance().unwrap();
         }
         protect("2120-01-01T00:00:00Z");
-        user.guard().unwrap();
+        user.require_maintenance().unwrap();
     }
 }

@@ -7,31 +7,23 @@ use vaultyard_api::Status;
 use vaultyard_api::holds::encode;
 use vaultyard_daemon::control::client::AskError;
 use vaultyard_daemon::handover::HandoverState;
-use vaultyard_daemon::{holds, prepare};
+use vaultyard_daemon::prepare;
 use vaultyard_durable as durable;
-use vaultyard_plan::holds::{Hold, Holds};
+use vaultyard_plan::holds::Hold;
 use vaultyard_runtime::failure::{bad_input, cannot, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_target_local::StateDirectory;
 
-use super::{Local, POLL_INTERVAL, has_cluster};
+use super::{Local, POLL_INTERVAL};
 use crate::Result;
-use crate::holds::{HoldKind, HoldStore, refuse_sealed};
+use crate::holds::{HoldKind, HoldStore};
 
 /// How long `up` may take to kill the servers before the command does.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Local {
-    fn state_directory(&self) -> Result<StateDirectory> {
+    pub(super) fn state_directory(&self) -> Result<StateDirectory> {
         StateDirectory::open(&self.directory()?).map_err(bad_input)
-    }
-
-    /// Fails if the cluster exists and is sealed.
-    pub fn refuse_sealed(&self) -> Result<()> {
-        if !has_cluster(&self.directory()?) {
-            return Ok(());
-        }
-        refuse_sealed(&holds::read(self.state_directory()?.paths())?)
     }
 }
 
@@ -39,10 +31,6 @@ impl Local {
 impl HoldStore for Local {
     async fn cluster_name(&self) -> Result<String> {
         Ok(self.state_directory()?.cluster().to_string())
-    }
-
-    async fn holds(&self) -> Result<Holds> {
-        holds::read(self.state_directory()?.paths())
     }
 
     async fn store(&self, kind: HoldKind, hold: Option<&Hold>) -> Result<()> {

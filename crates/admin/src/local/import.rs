@@ -26,7 +26,12 @@ impl Local {
         refuse_data(&directory)?;
         refuse_a_bucket(&document.cluster)?;
         restore_test::refuse_a_seal(&document.cluster)?;
-        vaultyard_daemon::ownership::refuse_foreign(&document.cluster, &directory).await
+        vaultyard_daemon::ownership::refuse_foreign(
+            &document.cluster,
+            &directory,
+            &Progress::quiet(),
+        )
+        .await
     }
 
     /// Creates a cluster from a snapshot and its keys, without starting it. Returns the header of the stored keys.

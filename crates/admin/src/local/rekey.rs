@@ -5,19 +5,20 @@ use vaultyard_daemon::snapshots;
 use vaultyard_keys::envelope::Header;
 use vaultyard_keys::rekey::{RekeyError, Wanted, rekey};
 use vaultyard_model::port::clock::Clock;
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::snapshots::Moment;
 use vaultyard_runtime::system::SystemClock;
 
 use super::Local;
-use crate::ClusterAdmin;
 use crate::wait::refuse_rekey_unless;
+use crate::{ClusterAdmin, Guarded};
 
 impl Local {
     /// Fails unless the shares may be replaced now. Lets a caller fail before it prompts.
     pub async fn check_rekey(&self) -> Result<(), Failure> {
-        self.guard()?;
+        self.permit(Operation::Rekey).await?;
         let status = self.status().await?;
         refuse_rekey_unless(status.is_ready(), &status)
     }

@@ -9,8 +9,8 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_target_local::state::paths::REPAIR_JOURNAL;
 
 use super::{Local, needs_up};
-use crate::Result;
 use crate::repair::ServerAdmin;
+use crate::{Guarded, Result};
 
 #[async_trait(?Send)]
 impl ServerAdmin for Local {
@@ -23,7 +23,7 @@ impl ServerAdmin for Local {
     }
 
     async fn perform(&self, step: RepairStep, server: &str, _: &Progress) -> Result<()> {
-        self.guard()?;
+        self.permit(step.operation()).await?;
         self.control()?.repair(&Repair { server: server.to_owned(), step }).await
     }
 

@@ -9,18 +9,19 @@ use vaultyard_daemon::control::client::{AskError, Control};
 use vaultyard_daemon::keys::KeyStorage;
 use vaultyard_daemon::login::{self, LoggedIn};
 use vaultyard_daemon::recovery;
-use vaultyard_daemon::snapshots::repository;
+use vaultyard_daemon::snapshots::{repository, take};
 use vaultyard_daemon::state::LocalState;
-use vaultyard_daemon::{keys, state};
+use vaultyard_daemon::{keys, restore_test, state};
 use vaultyard_keys::rekey::reinstate;
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::port::clock::Clock;
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::candidates;
 use vaultyard_runtime::snapshots::{
-    IN_PLACE, Leader, named, not_intact, put_in_place, verify_restorable,
+    IN_PLACE, Leader, Moment, named, not_intact, put_in_place, verify_restorable,
 };
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
@@ -29,9 +30,11 @@ use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::verify::unlock;
 
 use super::{Local, needs_up, poll, stop};
-use crate::RestorePlan;
 use crate::repair::recover;
+use crate::restore::{oldest_reader, test_failed};
+use crate::rollback::report_backup;
 use crate::wait::until_ready;
+use crate::{Guarded, RestorePlan};
 
 /// How long sealed servers may take to accept or reject the keys.
 const UNSEALED: Duration = Duration::from_secs(60);
@@ -41,7 +44,7 @@ pub(super) async fn plan(
     name: &str,
     progress: &Progress,
 ) -> Result<RestorePlan, Failure> {
-    local.guard()?;
+    local.permit(Operation::RestoreSnapshot).await?;
     let snapshot = named(name)?;
     let ((known, key_storage), control) =
         (keys::open_from_state(local.state.as_deref()).await?, local.control()?);
@@ -56,14 +59,20 @@ pub(super) async fn plan(
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
     let ring = key_storage.load_all(cluster).await?;
     progress.waiting(format!("verifying the snapshot {snapshot}"));
-    let taken = verify_restorable(&snapshot, &repository, cluster, &ring, &*key_storage.encryption)
-        .await?
-        .header
-        .taken;
+    let header =
+        verify_restorable(&snapshot, &repository, cluster, &ring, &*key_storage.encryption)
+            .await?
+            .header;
+    // An offline restore runs in a temporary server anyway.
+    let test_with = match offline {
+        true => None,
+        false => oldest_reader(&control.status().await.map_err(failed)?, &header.version)?,
+    };
     Ok(RestorePlan {
         cluster: cluster.to_string(),
         snapshot,
-        taken: format!("{taken:.0}"),
+        taken: format!("{:.0}", header.taken),
+        test_with,
         offline,
         remains,
     })
@@ -74,7 +83,7 @@ pub(super) async fn restore(
     plan: &RestorePlan,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    local.guard()?;
+    local.permit(Operation::RestoreSnapshot).await?;
     let ((known, key_storage), control) =
         (keys::open_from_state(local.state.as_deref()).await?, local.control()?);
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
@@ -84,6 +93,17 @@ pub(super) async fn restore(
     let (header, unlocked) = opened.map_err(not_intact)?;
     let restored = format!("{cluster} has the data of {:.0}", header.taken);
     if !plan.offline {
+        if let Some(version) = plan.test_with.clone() {
+            let (stores, control) =
+                ((&known, &key_storage, &repository), (&mut Stops::listen()?, progress));
+            restore_test::test_with(version, stores, &ring, &plan.snapshot, control)
+                .await
+                .map_err(test_failed)?;
+        }
+        progress.waiting("saving the current data");
+        let backup =
+            take(&known, &key_storage, &repository, Moment::asked(SystemClock.now())).await;
+        report_backup(backup.map(|it| it.name.to_string()), progress);
         in_place((&known, &key_storage), &ring, header.rekey, unlocked, &control, progress).await?;
         progress.done(restored);
         return Ok(());
@@ -117,7 +137,7 @@ pub(super) async fn restore(
 impl Local {
     /// Deletes a snapshot.
     pub async fn delete_snapshot(&self, name: &Name) -> Result<(), Failure> {
-        self.guard()?;
+        self.permit(Operation::DeleteSnapshot).await?;
         repository(&self.known()?)?.remove(name).await.map(drop).map_err(failed)
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use vaultyard_daemon::state::LocalState;
 use vaultyard_daemon::{keys, recovery, snapshots, state};
 use vaultyard_model::port::clock::Clock;
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::{self, Decision, Restore};
@@ -14,8 +15,8 @@ use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::verify::unlock;
 
 use super::{Local, stop};
-use crate::ApplyRequest;
 use crate::rollback::{refuse_other_version, report_backup};
+use crate::{ApplyRequest, Guarded};
 
 pub(super) async fn check(
     local: &Local,
@@ -33,7 +34,7 @@ pub(super) async fn roll_back(
     request: &ApplyRequest,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    local.guard()?;
+    local.permit(Operation::RollBack).await?;
     refuse_other_version(restore, request)?;
     let restored = replace_data(local, restore, request, progress).await;
     // After a failure the cluster has its former version and data, and should serve again.
@@ -46,7 +47,7 @@ pub(super) async fn finish(
     timeout: Duration,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    local.guard()?;
+    local.permit(Operation::RollBack).await?;
     let LocalState { state, document, .. } = local.known()?;
     let change = state.version_change().map_err(failed)?;
     if let Decision::Unfinished(restore) = restore::decide(change.as_ref(), &document.cluster)? {

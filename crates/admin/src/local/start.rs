@@ -18,9 +18,10 @@ use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system;
 
 use super::{Local, POLL_INTERVAL, apply, has_cluster, stop};
+use crate::holds::refuse_sealed;
 use crate::rollout_progress::Crashes;
 use crate::wait::until_ready;
-use crate::{ApplyRequest, Caller, ClusterAdmin, DELIVERY_VARIABLE, Result};
+use crate::{ApplyRequest, Caller, ClusterAdmin, DELIVERY_VARIABLE, Guarded, Result};
 
 /// The restart timeout: 10 s for requests in flight, 30 s for the last reconciliation, and a margin for readiness.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(60);
@@ -143,7 +144,7 @@ impl Local {
             return Ok(());
         }
         if status.is_some() {
-            self.refuse_sealed().map_err(|sealed| {
+            refuse_sealed(&self.holds().await?).map_err(|sealed| {
                 sealed.hint(format!(
                     "Vaultyard runs in the background as process {pid}, and starts the servers then"
                 ))

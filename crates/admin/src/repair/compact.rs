@@ -3,6 +3,7 @@
 use vaultyard_api::{Server, Status};
 use vaultyard_model::bytes::Rounded;
 use vaultyard_plan::compaction::Compaction;
+use vaultyard_plan::operation::Operation;
 use vaultyard_plan::repair::RepairStep;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
@@ -24,7 +25,7 @@ pub struct CompactionPlan {
 
 /// Describes the compaction, or the rest of an interrupted one.
 pub async fn plan(admin: &dyn ServerAdmin) -> Result<CompactionPlan> {
-    admin.refuse_if_protected().await?;
+    admin.permit(Operation::Compact).await?;
     require_raft(admin, "compact").await?;
     let status = current_status(admin).await?;
     let refuse = |why: String, hint| {

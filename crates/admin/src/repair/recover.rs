@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use vaultyard_api::Status;
+use vaultyard_plan::operation::Operation;
 use vaultyard_plan::quorum::{Census, Member, Presence};
 use vaultyard_plan::repair::RepairStep;
 use vaultyard_runtime::failure::{Failure, Kind};
@@ -34,7 +35,7 @@ pub async fn plan(
     from: Option<&str>,
     progress: &Progress,
 ) -> Result<Option<RecoveryPlan>> {
-    admin.refuse_if_protected().await?;
+    admin.permit(Operation::Recover).await?;
     require_raft(admin, "recover").await?;
     let resumes = matches!(Unfinished::read(admin).await?, Some(Unfinished::Recover));
     let status = settled(admin, progress).await?;

@@ -1,10 +1,13 @@
 //! Gives new storage to a server whose data, disk, node or zone is lost. It receives all data from the leader.
 
-use vaultyard_api::{Role, Server, Status};
+use vaultyard_api::{Server, Status};
+use vaultyard_plan::operation::Operation;
+use vaultyard_plan::repair::RepairStep;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::repair::COPY;
 
-use super::{ServerAdmin, current_status, until};
+use super::{ServerAdmin, current_status, step, until};
 use crate::{Result, refuse_unknown_server};
 
 /// A description of a replacement, for confirmation.
@@ -15,14 +18,16 @@ pub struct ReplacePlan {
     pub warning: String,
 }
 
-/// Describes the replacement of `server`, or refuses it unless the other servers have quorum and include the leader.
+/// Describes the replacement of `server`, or refuses it unless the other servers have quorum.
 pub async fn plan(admin: &dyn ServerAdmin, server: &str) -> Result<ReplacePlan> {
-    admin.refuse_if_protected().await?;
+    admin.permit(Operation::Replace).await?;
     let status = current_status(admin).await?;
     refuse_unless_others_suffice(&status, server)?;
     let storage = match status.target.as_str() {
         "kubernetes" => {
-            format!("the volume of {server}, including its audit log and any snapshots on it")
+            format!(
+                "the volume of {server}, including its audit log and any snapshots or {COPY} on it"
+            )
         }
         _ => format!("the data of {server}"),
     };
@@ -35,7 +40,16 @@ pub async fn plan(admin: &dyn ServerAdmin, server: &str) -> Result<ReplacePlan> 
 
 /// Replaces the server's storage, and waits until it has rejoined.
 pub async fn run(admin: &dyn ServerAdmin, server: &str, progress: &Progress) -> Result<()> {
-    refuse_unless_others_suffice(&current_status(admin).await?, server)?;
+    let status = current_status(admin).await?;
+    refuse_unless_others_suffice(&status, server)?;
+    if status.leader() == Some(server) {
+        step(admin, RepairStep::HandOver, server, progress).await?;
+        let has_successor = |it: &Status| {
+            it.leader() != Some(server) && refuse_unless_others_suffice(it, server).is_ok()
+        };
+        until(admin, progress, has_successor).await?;
+        progress.done(format!("{server} has handed over leadership"));
+    }
     admin.replace_storage(server, progress).await?;
     let has_joined = |it: &Server| it.name == server && is_voter(it) && it.why.is_empty();
     until(admin, progress, |status| status.servers.iter().any(has_joined)).await?;
@@ -52,11 +66,11 @@ fn refuse_unless_others_suffice(status: &Status, server: &str) -> Result<()> {
     let known: Vec<_> = servers.iter().map(|it| it.name.as_str()).collect();
     refuse_unknown_server(&known, Some(server))?;
     let others: Vec<_> = servers.iter().filter(|it| it.name != server && is_voter(it)).collect();
-    if others.len() > servers.len() / 2 && others.iter().any(|it| it.role == Role::Leader) {
+    if others.len() > servers.len() / 2 && status.leader().is_some() {
         return Ok(());
     }
     let what = format!(
-        "cannot replace {server}: the other servers must have quorum and include the leader (other unsealed voters: {} of {} servers)",
+        "cannot replace {server}: the other servers must have quorum (other unsealed voters: {} of {} servers)",
         others.len(),
         servers.len()
     );

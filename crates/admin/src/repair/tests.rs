@@ -3,6 +3,9 @@
 use std::cell::{Cell, RefCell};
 
 use serde_json::json;
+use vaultyard_api::keys::KeyProblem;
+use vaultyard_plan::holds::Holds;
+use vaultyard_plan::operation::Operation;
 use vaultyard_plan::quorum::Presence::{self, Damaged, Empty, Sealed, Unreachable, Unsealed};
 
 use super::*;
@@ -42,7 +45,15 @@ impl Fake {
 
 #[async_trait(?Send)]
 impl Guarded for Fake {
-    async fn refuse_if_protected(&self) -> Result<()> {
+    async fn holds(&self) -> Result<Holds> {
+        Ok(Holds::default())
+    }
+
+    async fn key_problem(&self) -> Option<KeyProblem> {
+        None
+    }
+
+    async fn check_approval(&self, _: Operation) -> Result<()> {
         Ok(())
     }
 }
@@ -153,11 +164,11 @@ async fn a_recovery_requires_lost_quorum_and_an_unsealed_survivor() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_server_is_replaced_only_while_the_others_have_quorum_and_the_leader() {
+async fn a_server_is_replaced_only_while_the_others_have_quorum() {
     for (servers, leader, server, refusal) in [
         (&[Unsealed, Unsealed, Damaged][..], Some(0), "vault-2", None),
         (&[Unsealed; 3], Some(0), "vault-1", None),
-        (&[Unsealed; 3], Some(0), "vault-0", Some("it is the leader")),
+        (&[Unsealed, Unsealed, Damaged], Some(0), "vault-0", Some("it is the leader")),
         (&[Unsealed], Some(0), "vault-0", Some("must have quorum")),
         (&[Unsealed, Empty, Empty], None, "vault-2", Some("vaultyard recover")),
         (&[Unsealed; 3], Some(0), "vault-7", Some("the servers are vault-0, vault-1, vault-2")),
@@ -180,4 +191,11 @@ async fn an_interrupted_compaction_repeats_only_its_last_step() {
     assert_eq!(fake.performed.borrow().join(", "), steps);
     let degraded = Fake::new(&[Unsealed, Unsealed, Sealed], Some(0));
     assert_eq!(degraded.compact().await.unwrap_err().kind(), Kind::Refused);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_leader_hands_over_before_it_is_replaced() {
+    let fake = Fake::new(&[Unsealed; 3], Some(0));
+    replace::run(&fake, "vault-0", &Progress::quiet()).await.unwrap();
+    assert_eq!(*fake.performed.borrow(), ["hand-over 0", "wipe 0"]);
 }

@@ -51,6 +51,9 @@ Examples:
         /// Restore only this KV secret, directory or mount; a trailing slash selects the directory if a secret has the same name
         #[arg(long)]
         path: Option<String>,
+        /// Do not restore the snapshot into a temporary server first
+        #[arg(long, conflicts_with = "path")]
+        without_test: bool,
         /// Skip the confirmation prompts by giving the cluster's name
         #[arg(long, value_name = "NAME")]
         yes: Option<String>,

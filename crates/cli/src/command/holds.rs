@@ -23,7 +23,7 @@ pub(super) async fn seal(
     let name = admin.cluster_name().await?;
     let warning = format!(
         "This seals every server of the cluster {name:?}. Requests in flight and all later ones fail until \
-         `vaultyard unseal`. No acknowledged write is lost."
+         `vaultyard unseal`. The data stays on their volumes."
     );
     output::confirm_plan(common, &warning, &name, yes.as_deref(), 1)?;
     with_progress(common, async |progress| interruptible(admin.seal(reason, progress)).await)

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use vaultyard_admin::repair::{compact, recover, replace};
 use vaultyard_runtime::failure::Failure;
 
-use super::with_progress;
+use super::resumable;
 use crate::arguments::Common;
 use crate::arguments::repair::{Compact, Recover, Replace};
 use crate::output;
@@ -13,8 +13,7 @@ use crate::output;
 pub(super) async fn recover(common: &Common, arguments: &Recover) -> Result<ExitCode, Failure> {
     let (admin, copy) = (&*common.server_admin(), !arguments.without_copy);
     let from = arguments.from.as_deref();
-    match with_progress(common, async |progress| recover::plan(admin, from, progress).await).await?
-    {
+    match resumable(common, async |progress| recover::plan(admin, from, progress).await).await? {
         Some(plan) => {
             output::confirm_plan(
                 common,
@@ -23,14 +22,10 @@ pub(super) async fn recover(common: &Common, arguments: &Recover) -> Result<Exit
                 arguments.yes.as_deref(),
                 1,
             )?;
-            with_progress(common, async |progress| {
-                recover::run(admin, &plan, copy, progress).await
-            })
-            .await?;
+            resumable(common, async |progress| recover::run(admin, &plan, copy, progress).await)
+                .await?;
         }
-        None => {
-            with_progress(common, async |progress| recover::finish(admin, progress).await).await?
-        }
+        None => resumable(common, async |progress| recover::finish(admin, progress).await).await?,
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -42,7 +37,7 @@ pub(super) async fn replace(
     let admin = &*common.server_admin();
     let plan = replace::plan(admin, server).await?;
     output::confirm_plan(common, &plan.warning, &plan.cluster, yes.as_deref(), 1)?;
-    with_progress(common, async |progress| replace::run(admin, server, progress).await).await?;
+    resumable(common, async |progress| replace::run(admin, server, progress).await).await?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -53,6 +48,6 @@ pub(super) async fn compact(
     let admin = &*common.server_admin();
     let plan = compact::plan(admin).await?;
     output::confirm_plan(common, &plan.warning, &plan.cluster, yes.as_deref(), 1)?;
-    with_progress(common, async |progress| compact::run(admin, plan, progress).await).await?;
+    resumable(common, async |progress| compact::run(admin, plan, progress).await).await?;
     Ok(ExitCode::SUCCESS)
 }

@@ -26,18 +26,15 @@ use crate::output::snapshots::{removes, show_all};
 pub(super) async fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode, Failure> {
     match (snapshot, common.target) {
         (Snapshot::Open { name, command }, _) => contents::open(common, name, command).await,
-        (Snapshot::Restore { name, path: Some(path), yes }, _) => {
+        (Snapshot::Restore { name, path: Some(path), yes, .. }, _) => {
             contents::restore(common, name, path, yes.as_deref()).await
         }
-        (Snapshot::Restore { name, path: None, yes }, _) => {
-            restore(common, name, yes.as_deref()).await
+        (Snapshot::Restore { name, path: None, without_test, yes }, _) => {
+            restore(common, name, *without_test, yes.as_deref()).await
         }
         (Snapshot::Import(arguments), Local) => import::local(common, arguments).await,
         (Snapshot::Import(arguments), Kubernetes) => import::kubernetes(common, arguments).await,
-        (Snapshot::Take, Local) => {
-            common.local().refuse_sealed()?;
-            take::run(common).await
-        }
+        (Snapshot::Take, Local) => take::run(common).await,
         (Snapshot::Take, Kubernetes) => kubernetes::take(common).await,
         (Snapshot::List(output), Local) => list(common, output).await,
         (Snapshot::List(output), Kubernetes) => {
@@ -56,10 +53,16 @@ pub(super) async fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode
     }
 }
 
-async fn restore(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitCode, Failure> {
+async fn restore(
+    common: &Common,
+    name: &str,
+    without_test: bool,
+    yes: Option<&str>,
+) -> Result<ExitCode, Failure> {
     let admin = common.admin();
-    let plan =
+    let mut plan =
         with_progress(common, async |progress| admin.plan_restore(name, progress).await).await?;
+    plan.test_with.take_if(|_| without_test);
     output::confirm_plan(common, &plan.warning(), &plan.cluster, yes, 2)?;
     with_progress(common, async |progress| admin.restore(&plan, progress).await).await?;
     Ok(ExitCode::SUCCESS)
@@ -80,7 +83,6 @@ pub(crate) async fn newest(
 }
 
 async fn delete(common: &Common, name: &str, yes: Option<&str>) -> Result<ExitCode, Failure> {
-    common.local().guard()?;
     let name = named(name)?;
     let known = local::state::known(common.state.as_deref())?;
     let repository = repository(&known)?;

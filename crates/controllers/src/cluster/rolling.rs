@@ -6,6 +6,7 @@ mod port;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 
 use points::Pointed;
@@ -19,8 +20,9 @@ use vaultyard_engine::rollout::Roller;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::port::reconciler::Report;
 use vaultyard_model::{Cluster, ServerName, Version};
+use vaultyard_plan::audit::removal_hold;
 use vaultyard_plan::holds::{Hold, Holds};
-use vaultyard_plan::reconcilers::{ASKED_SNAPSHOTS, ROLLOUT};
+use vaultyard_plan::reconcilers::{ASKED_SNAPSHOTS, AUDIT, ROLLOUT};
 use vaultyard_runtime::faults;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -41,6 +43,9 @@ struct Pods {
     stay: BTreeMap<ServerName, Pod>,
     /// Why no pod may be replaced.
     blocking_error: Option<String>,
+    /// Why servers may not be removed.
+    removal_holds: BTreeMap<ServerName, String>,
+    leader_address: Option<IpAddr>,
     /// The expected number of servers.
     servers: usize,
     /// The version of each server, and of the leader.
@@ -124,6 +129,7 @@ impl Rolling {
         observed: &Observed,
         stay: Option<BTreeMap<ServerName, Pod>>,
         blocking_error: Option<String>,
+        leader_address: Option<IpAddr>,
     ) {
         // Publish this first: a reader that sees a pod terminating must also see that its server is unavailable.
         self.observed.send_replace(Some(observed.clone()));
@@ -131,7 +137,9 @@ impl Rolling {
             let before = last.as_ref().map(|last| last.stay.clone());
             let put_back = || "the StatefulSet does not match the document".to_owned();
             let blocking_error = if stay.is_some() { blocking_error } else { Some(put_back()) };
-            let next = stay.or(before).map(|it| Pods::new(reported, observed, it, blocking_error));
+            let next = stay
+                .or(before)
+                .map(|it| Pods::new(reported, observed, it, blocking_error, leader_address));
             let news = *last != next;
             *last = next;
             news
@@ -150,6 +158,7 @@ impl Pods {
         observed: &Observed,
         stay: BTreeMap<ServerName, Pod>,
         blocking_error: Option<String>,
+        leader_address: Option<IpAddr>,
     ) -> Self {
         let versions = observed.servers.iter();
         let versions: BTreeMap<_, _> = versions
@@ -161,10 +170,16 @@ impl Pods {
             // The snapshot is stored on that server's volume.
             Some(AskedSnapshot { name: format!("{server}/{}", answered.name), ..answered })
         };
+        let hold = |(server, report): (&ServerName, &Result<report::Report, String>)| {
+            let problem = report.as_ref().ok()?.reconcilers.report_for(&AUDIT).waiting?;
+            Some((server.clone(), removal_hold(problem)?))
+        };
         let of_leader = leader.and_then(|leader| reported.get(leader)?.as_ref().ok());
         Self {
             stay,
             blocking_error,
+            removal_holds: reported.iter().filter_map(hold).collect(),
+            leader_address,
             servers: observed.servers.len(),
             leads: leader.and_then(|leader| versions.get(leader).cloned()),
             versions,

@@ -148,7 +148,8 @@ async fn look(
         // An extra container must not prevent a replacement that restores service.
         let extras = pods.as_ref().filter(|_| seen.serves());
         let extras = extras.and_then(|pods| scene.extra_containers(&seen).rollout_hold(pods));
-        rolling.look(&reported, &seen, pods, keys.or(extras));
+        let leader = seen.leader().and_then(|it| scene.addresses().remove(it)?);
+        rolling.look(&reported, &seen, pods, keys.or(extras), leader);
         let rollout = rolling.report();
         let frozen = rollout.as_ref().filter(|report| report.begun).map(|report| {
             let stuck = report.waiting.as_ref().filter(|waiting| waiting.stuck);

@@ -18,6 +18,7 @@ use vaultyard_plan::reconcilers;
 use vaultyard_proxy::Handle;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::http_challenges::HttpChallenges;
+use vaultyard_runtime::key_store::verifier::KeyVerifier;
 use vaultyard_runtime::names::host_names;
 use vaultyard_runtime::reconcilers::access::{self, ServerClients};
 use vaultyard_runtime::reconcilers::image_policy::ImagePolicyReconciler;
@@ -95,6 +96,8 @@ impl ClusterReconcilers {
             members: self.members.subscribe(),
             operator: target_ports.session.clone(),
             proxy,
+            key_verifier: self.ports.key_verifier.clone(),
+            audit: channels.audit.clone(),
             key_storage: (
                 target_ports.key_storage.clone(),
                 self.running.report(&reconcilers::KEY_CHECK),
@@ -205,6 +208,11 @@ fn ports(
         generation: channels.generation.subscribe(),
         observed: channels.observed.subscribe(),
         holds: channels.holds.subscribe(),
+        key_verifier: KeyVerifier::new(
+            cluster.name.clone(),
+            (key_storage.store.clone(), key_storage.encryption.clone()),
+            session.clone(),
+        ),
         store: key_storage.store.clone(),
         encryption: key_storage.encryption.clone(),
         stores: watch::channel(key_storage.stores.clone()).1,

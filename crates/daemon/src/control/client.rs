@@ -89,6 +89,12 @@ impl Control {
         self.read(&format!("{}?{}", api::WAITS, within.as_millis())).await
     }
 
+    /// Checks the stored keys with the credentials of the running process.
+    pub async fn key_problem(&self) -> Result<Option<api::keys::KeyProblem>, AskError> {
+        let request = self.ask(Method::GET, api::keys::KEY_CHECK, Bytes::new());
+        self.parse(&self.success(self.within(PROGRAM_ASKED, request).await?)?)
+    }
+
     /// Returns the version and start time of the running Vaultyard.
     pub async fn program(&self) -> Result<api::Program, AskError> {
         self.read(api::PROGRAM).await

@@ -14,6 +14,7 @@ use serde::Serialize;
 use tokio::net::UnixListener;
 use tokio::sync::{mpsc, oneshot, watch};
 use vaultyard_api as api;
+use vaultyard_api::keys::KEY_CHECK;
 use vaultyard_api::{AUTHORITY, CHANGE, PROGRAM, RENEWAL, REPAIR, WAITS, WITHOUT_SNAPSHOT};
 use vaultyard_certificates::authority::rotation::Asked;
 use vaultyard_model::port::clock::Clock;
@@ -21,6 +22,7 @@ use vaultyard_model::status;
 use vaultyard_proxy::Handle;
 use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::http1::{NO_ROOM, converse};
+use vaultyard_runtime::key_store::verifier::KeyVerifier;
 use vaultyard_runtime::system::{self, SystemClock};
 
 use crate::assemble::channels::End;
@@ -43,6 +45,8 @@ pub(crate) struct Desk {
     pub(crate) change: Option<mpsc::Sender<change::Request>>,
     /// The cluster whose CA can be rotated; `None` while nothing runs yet.
     pub(crate) authority: Option<LocalState>,
+    /// Checks the stored keys; `None` while nothing runs yet.
+    pub(crate) key_verifier: Option<Arc<KeyVerifier>>,
     /// Repairs servers; `None` while nothing runs yet.
     pub(crate) repairer: Option<Repairer>,
     /// Stores requests for a new ACME certificate; `None` while nothing runs yet.
@@ -91,6 +95,7 @@ pub(crate) async fn serve_until_told_to_stop(listener: &UnixListener) {
         end,
         change: None,
         authority: None,
+        key_verifier: None,
         repairer: None,
         renewals: None,
         program,
@@ -139,6 +144,10 @@ async fn answer(request: Request<Incoming>, desk: &Desk) -> Response<Full<Bytes>
         }
         (&Method::GET, WAITS) => match &desk.proxy {
             Some(proxy) => waits(proxy, request.uri().query()),
+            None => plain(StatusCode::SERVICE_UNAVAILABLE),
+        },
+        (&Method::GET, KEY_CHECK) => match &desk.key_verifier {
+            Some(verifier) => json(&verifier.problem(Duration::ZERO).await),
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
         },
         (&Method::POST, "/v1/down") => end_by(&desk.end, End::Stop),

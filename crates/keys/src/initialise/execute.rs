@@ -46,7 +46,14 @@ impl Unsealer {
             Step::StoreKeys => self.store_keys().await,
             Step::VerifyKeys(generation) => self.verify_stored_keys(generation).await,
             Step::Release(generation) => self.release(generation, now).await,
-            Step::Unseal => self.unseal(now).await,
+            Step::Unseal => {
+                let result = self.unseal(now).await;
+                // The cached shares may predate a rekey. They stay cached if the store cannot be read.
+                if result.is_err() && self.memory.unanswered == 0 {
+                    self.observe_store().await.ok();
+                }
+                result
+            }
             Step::ForgetAnswer => Ok(self.ports.volume.remove(Record::Answer).await?),
             Step::Restart(fault) => self.restart(fault).await,
             Step::Wipe(why) => self.wipe(why).await,

@@ -19,6 +19,7 @@ use vaultyard_plan::reconcilers::Row;
 use vaultyard_vault::{Client, Session};
 
 use super::{access, drift, plugins, reload, restore_schedule, snapshot_schedule};
+use crate::key_store::verifier::KeyVerifier;
 use crate::ownership::Stores;
 
 /// The ports of a cluster.
@@ -38,6 +39,8 @@ pub struct Ports {
     pub store: Arc<dyn KeyStore>,
     /// The key encryption.
     pub encryption: Arc<dyn KeyEncryption>,
+    /// Checks the stored keys.
+    pub key_verifier: Arc<KeyVerifier>,
     /// All stores of the cluster, and their owner.
     pub stores: watch::Receiver<Arc<Stores>>,
     /// Vaultyard's own login.

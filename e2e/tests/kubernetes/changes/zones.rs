@@ -41,8 +41,8 @@ pub(crate) fn a_server_in_a_removed_zone_rejoins_in_another() {
         assert_eq!(said.code, Some(0), "{said:#?}\n{}", cluster.all_there_is());
     }
     let leader = cluster.leader();
-    let refused = cluster.vaultyard(&["replace", &leader, "--yes", cluster.name()]);
-    assert_eq!(refused.code, Some(5), "{refused:#?}");
+    let replaced = cluster.vaultyard(&["replace", &leader, "--yes", cluster.name()]);
+    assert!(replaced.code == Some(0) && replaced.stderr.contains("handed over"), "{replaced:#?}");
     writing.wait_for(30);
     let journal = writing.stop();
     journal.expect_no_failure();

@@ -14,7 +14,8 @@ fn restores(cluster: &mut Cluster, run: impl FnOnce(&Cluster, &[&str]) -> Said) 
     let name = cluster.home().run(&["snapshot", "take"]).done();
     let _ = as_administrator(cluster.home(), "bao write bulk/later v=1").done();
     let before = cluster.home().processes().servers();
-    let restored = run(cluster, &["snapshot", "restore", name.trim(), "--yes", "vault"]);
+    let restored =
+        run(cluster, &["snapshot", "restore", name.trim(), "--without-test", "--yes", "vault"]);
     assert_eq!(restored.code, Some(0), "{restored:#?}\n{}", cluster.up().said());
     cluster.wait_until_ready();
     assert_eq!(cluster.home().processes().servers(), before, "{}", cluster.up().said());

@@ -88,7 +88,8 @@ pub(crate) async fn run(common: &Common, arguments: &Document) -> Result<ExitCod
     if let Some(seal) = document.cluster.asked_seal() {
         output::data(format!("seal        {seal}"))?;
     }
-    local::ownership::refuse_foreign(&document.cluster, &folder).await?;
+    local::ownership::refuse_foreign(&document.cluster, &folder, &crate::output::progress(true))
+        .await?;
     let (keys, snapshots) = (&document.cluster.keys, &document.cluster.snapshots.store);
     let trial = key_store::trial::run(keys, snapshots).await;
     for (heading, line) in trial.lines(keys, snapshots, "works") {

@@ -19,7 +19,7 @@ use vaultyard_runtime::key_store::Opened;
 
 use super::{adopt, copy, export, take_over, verify};
 use crate::arguments::{self, Common, Keys};
-use crate::command::with_progress;
+use crate::command::resumable;
 use crate::output::keys::{NEW_SHARES, new_shares, rewrapped};
 use crate::output::{self, root_token};
 use vaultyard_admin::kubernetes::connect::ClusterHandle;
@@ -34,7 +34,7 @@ pub(crate) async fn run(common: &Common, keys: &Keys) -> Result<ExitCode, Failur
         Keys::Verify { output, .. } => {
             let (name, (store, encryption)) = open_cluster_keys(common).await?;
             let verified = vaultyard_keys::verify::verify(&name, &*store, &*encryption, None);
-            verify::show(verified.await.map_err(failed)?, output)
+            verify::show(common, verified.await.map_err(failed)?, output).await
         }
         Keys::Export { shares, recipients, allow_threshold } => {
             let (name, (store, encryption)) = open_cluster_keys(common).await?;
@@ -91,7 +91,7 @@ async fn change_shares(
     doing: &str,
 ) -> Result<serde_json::Value, Failure> {
     cluster.refuse_unless_rolled_out().await?;
-    with_progress(common, async |progress| cluster.request(work, doing, progress).await).await
+    resumable(common, async |progress| cluster.request(work, doing, progress).await).await
 }
 
 /// Generates a root token in the leader's pod, to recover access when no auth method works.

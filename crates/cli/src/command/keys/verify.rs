@@ -23,7 +23,7 @@ pub(super) async fn run(
     let name = &known.document.cluster.name;
     let verified =
         verify(name, &*key_storage.store, &*key_storage.encryption, Some(&key_storage.log));
-    let mut found = for_programs(verified.await.map_err(failed)?);
+    let mut found = with_live_check(common, verified.await.map_err(failed)?).await;
     if restore && found.faults.is_empty() {
         found.proven_by = Some(verify_with_snapshot(common, known, key_storage).await?);
     }
@@ -31,8 +31,19 @@ pub(super) async fn run(
 }
 
 /// Prints the result of the verification.
-pub(super) fn show(verified: Verified, arguments: &Output) -> Result<ExitCode, Failure> {
-    print(&for_programs(verified), arguments)
+pub(super) async fn show(
+    common: &Common,
+    verified: Verified,
+    arguments: &Output,
+) -> Result<ExitCode, Failure> {
+    print(&with_live_check(common, verified).await, arguments)
+}
+
+/// Adds the running cluster's own check, which compares the keys with its data.
+async fn with_live_check(common: &Common, verified: Verified) -> VerifiedKeys {
+    let mut keys = for_programs(verified);
+    keys.faults.extend(common.server_admin().key_problem().await.map(|it| it.reason));
+    keys
 }
 
 fn print(found: &VerifiedKeys, arguments: &Output) -> Result<ExitCode, Failure> {

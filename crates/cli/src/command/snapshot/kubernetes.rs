@@ -7,7 +7,7 @@ use vaultyard_runtime::failure::{Failure, failed};
 use vaultyard_runtime::snapshots::{named, refuse_a_bucket};
 
 use crate::arguments::{Common, Output};
-use crate::command::with_progress;
+use crate::command::resumable;
 use crate::output::{self, snapshots};
 
 pub(super) async fn take(common: &Common) -> Result<ExitCode, Failure> {
@@ -16,7 +16,7 @@ pub(super) async fn take(common: &Common) -> Result<ExitCode, Failure> {
     let take = async |progress: &_| {
         cluster.request(Work::TakeSnapshot, "is taking a snapshot", progress).await
     };
-    let taken = with_progress(common, take).await?;
+    let taken = resumable(common, take).await?;
     output::note(
         common,
         format!(
@@ -44,8 +44,7 @@ pub(super) async fn verify(
         (Work::VerifySnapshot { name }, "is verifying the snapshot")
     };
     let result =
-        with_progress(common, async |progress| cluster.request(work, doing, progress).await)
-            .await?;
+        resumable(common, async |progress| cluster.request(work, doing, progress).await).await?;
     output::print(
         format.output,
         &serde_json::from_value(result).map_err(failed)?,
@@ -63,7 +62,7 @@ pub(super) async fn delete(
     let name = cluster.snapshot(Some(name)).await?.name;
     output::ask::confirm(&snapshots::removes(&named(&name)?), cluster.names.cluster(), yes, 1)?;
     let work = Work::DeleteSnapshot { name };
-    with_progress(common, async |progress| {
+    resumable(common, async |progress| {
         cluster.request(work, "is deleting the snapshot", progress).await
     })
     .await?;

@@ -87,8 +87,9 @@ async fn in_foreground(
     let progress = output::progress(common.quiet);
     progress.say(format!("{} in {}", document.headline(), folder.display()));
     let mut stops = Stops::listen()?;
-    if !handover.has_servers() {
-        local::ownership::refuse_foreign(&document.cluster, folder).await?;
+    let is_restart = handover.has_servers();
+    if !is_restart {
+        local::ownership::refuse_foreign(&document.cluster, folder, &progress).await?;
     }
     let site = Site {
         folder,
@@ -104,7 +105,8 @@ async fn in_foreground(
     let (prepared, control) = prepared.inspect_err(|_| progress.end())?;
     logging::start(common.verbose, &prepared.state.paths().log())?;
     let assembly = assemble(prepared, control).await.inspect_err(|_| progress.end())?;
-    let code = live(assembly, (arguments, settings), &progress, &mut stops, began).await;
+    let code =
+        live(assembly, (arguments, settings), is_restart, &progress, &mut stops, began).await;
     progress.end();
     code
 }
@@ -113,6 +115,7 @@ async fn in_foreground(
 async fn live(
     mut assembly: Assembly,
     (arguments, settings): (&Up, Option<Included>),
+    is_restart: bool,
     progress: &Progress,
     stops: &mut Stops,
     began: Instant,
@@ -150,6 +153,13 @@ async fn live(
         Ok(Outcome::QuorumLost(reason)) => {
             progress.end();
             progress.warn(format!("{reason}; the servers keep running"));
+            assembly.channels.overdue.send_replace(true);
+            stay(&mut assembly, arguments, progress, stops).await
+        }
+        // Inherited servers may hold the only readable copy of the data.
+        Err(failure) if is_restart => {
+            progress.end();
+            progress.warn(format!("{failure}; the servers keep running"));
             assembly.channels.overdue.send_replace(true);
             stay(&mut assembly, arguments, progress, stops).await
         }

@@ -26,8 +26,9 @@ use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
 use super::{MANAGER, Pods};
 use crate::cluster::nodes::Nodes;
+use crate::cluster::reports;
 use crate::snapshots::{bound_in, question};
-use crate::{membership, version_change};
+use crate::{membership, version_change, volumes};
 
 /// The timeout for a new pod to get an address, and the usual maximum delay until its DNS record appears.
 const COMES: Duration = Duration::from_secs(60);
@@ -285,6 +286,15 @@ impl Rollout for PodRollout {
         {
             return Err(refused(&what, &why));
         }
+        if let Some(leader) = pods.leader_address
+            && let Some(problem) = reports::key_problem(leader).await.filter(|it| !it.is_transient)
+        {
+            return Err(refused(&what, &problem.to_string()));
+        }
+        let terminating = volumes::terminating(&self.api, &self.names, server).await;
+        if let Some(reason) = terminating.map_err(|it| refused(&what, &it.to_string()))? {
+            return Err(refused(&what, &reason));
+        }
         if leads {
             self.keep_rollback_path(&what).await?;
             self.note_led().await?;
@@ -323,6 +333,9 @@ impl Rollout for PodRollout {
         let is_member = server.ordinal() < self.current_replicas;
         if is_member && server.ordinal() + 1 != self.current_replicas {
             return Err(refused(&what, "it does not have the highest ordinal"));
+        }
+        if let Some(reason) = self.pods(&what)?.removal_holds.get(server) {
+            return Err(refused(&what, reason));
         }
         let leaves = membership::leaves(server, self.generation);
         self.object.patch_status(MANAGER, &leaves).await.map_err(failed)?;

@@ -103,9 +103,17 @@ impl History<'_> {
             88..95 => drop(server.send(Method::DELETE, &path, &Value::Null)),
             95..98 => drop(home.write("secret", &format!("declared-{number}"))),
             _ => match self.snapshot.take() {
-                Some(name) => {
-                    drop(home.run(&["snapshot", "restore", name.trim(), "--yes", "vault"]).done())
-                }
+                Some(name) => drop(
+                    home.run(&[
+                        "snapshot",
+                        "restore",
+                        name.trim(),
+                        "--without-test",
+                        "--yes",
+                        "vault",
+                    ])
+                    .done(),
+                ),
                 None => self.snapshot = Some(home.run(&["snapshot", "take"]).done()),
             },
         }

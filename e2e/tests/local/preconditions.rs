@@ -1,0 +1,71 @@
+//! Operations on a cluster with a past, or with a part missing.
+
+use std::net::Ipv4Addr;
+
+use vaultyard_e2e::{Cluster, Collector, Home};
+
+#[track_caller]
+fn exits(cluster: &Cluster, command: &str, code: i32, expected: &str) {
+    let output = cluster.home().shell(&format!("vaultyard {command} 2>&1"));
+    assert!(output.code == Some(code) && output.stdout.contains(expected), "{output:#?}");
+}
+
+pub(crate) fn declare(home: &Home, spec: &str) {
+    let head = "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultCluster\nmetadata: {name: vault}";
+    home.write("vaultyard.yaml", &format!("{head}\nspec: {{{spec}}}\n"));
+}
+
+#[test]
+fn keys_from_before_a_rekey_stop_no_server() {
+    let mut cluster = Cluster::single_server();
+    let (keys, servers) =
+        (cluster.home().state().join("keys"), cluster.home().processes().servers());
+    let line = format!(
+        "cp -a {keys:?} old; vaultyard keys rekey --yes vault; mv {keys:?} new; mv old {keys:?}"
+    );
+    let _ = cluster.home().shell(&line).done();
+    declare(cluster.home(), "servers: {replicas: 1, environment: {A: b}}");
+    for (command, code) in [
+        ("apply --yes --timeout 8s", 4),
+        ("keys verify", 1),
+        ("restart", 5),
+        ("keys rewrap", 5),
+        ("seal --reason drill", 5),
+    ] {
+        exits(&cluster, command, code, "from before the last rekey");
+    }
+    assert_eq!(cluster.status().unwrap().holds("KeysKept"), Some(false));
+    assert_eq!(cluster.home().processes().servers(), servers);
+
+    let _ = cluster.home().shell(&format!("cp -a new/. {keys:?}")).done();
+    cluster
+        .wait_for("rolled out", |home, it| it.is_ready() && home.processes().servers() != servers);
+}
+
+#[test]
+fn a_server_is_removed_only_after_its_audit_entries_are_delivered() {
+    let (home, collector) = (Home::new(), Collector::at(Ipv4Addr::LOCALHOST));
+    let spec = |count| {
+        format!(
+            "servers: {{replicas: {count}}}, audit: {{socket: {{address: 'tcp://{}'}}}}",
+            collector.address
+        )
+    };
+    declare(&home, &spec(3));
+    let mut cluster = Cluster::from_parts(home, &[]);
+    if cluster.leader() == "vault-0" {
+        exits(&cluster, "replace vault-0 --yes vault", 0, "handed over");
+    }
+    let _ = cluster
+        .home()
+        .shell("eval \"$(vaultyard env)\"; vaultyard login; bao secrets enable -path=marker kv")
+        .done();
+    declare(cluster.home(), &spec(1));
+    exits(&cluster, "apply --yes --timeout 1s", 4, "Audit logs");
+    cluster.wait_for("held", |_, it| {
+        it.conditions.iter().any(|it| it.message.contains("repair the device"))
+    });
+    collector.start();
+    collector.wait_for("sys/mounts/marker");
+    cluster.wait_for("scaled down", |_, it| it.is_ready() && it.servers.len() == 1);
+}
