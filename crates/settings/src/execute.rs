@@ -19,7 +19,7 @@ use crate::error::Incomplete;
 use crate::lock::Locked;
 use crate::marker::Marker;
 use crate::observe::Live;
-use crate::plan::{Work, plan_with};
+use crate::plan::{StepKind, Work, plan_with};
 use crate::receipt::Store;
 use crate::{Address, Diagnostics, Plan, Secrets, SettingsError};
 
@@ -79,6 +79,12 @@ pub(crate) async fn execute(
         changed: plan.moves.iter().filter(|it| it.is_rename()).count(),
         warnings: Vec::new(),
     };
+    let released = plan.steps.iter().filter(|it| it.operation == StepKind::Forget);
+    for (record, fields) in
+        Vec::from_iter(released.filter_map(|it| crate::plan::undeclared::before_removal(it, &plan)))
+    {
+        <dyn Api>::write(api, &record, &fields).await.map_err(SettingsError::writing(&record))?;
+    }
     let batches = order::batches(std::mem::take(&mut plan.steps));
     batches.iter().flatten().for_each(|step| record::claim(&mut plan, step, secrets));
     plan.store.save(api).await?;

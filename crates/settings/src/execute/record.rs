@@ -21,7 +21,7 @@ pub(super) fn claim(Work { store, live, .. }: &mut Work, step: &Step, secrets: &
         .receipts
         .get(&item.address)
         .filter(|it| it.mount.is_none() || it.mount.as_deref() == mount);
-    let receipt = match (step.operation, live.items.get(&item.address)) {
+    let mut receipt = match (step.operation, live.items.get(&item.address)) {
         (StepKind::Create, _) if step.is_first_write() && item.kind != Kind::Once => {
             let mut receipt = Receipt::pending(item, None);
             // If the item turns out to exist, it has these secrets or later ones.
@@ -53,6 +53,10 @@ pub(super) fn claim(Work { store, live, .. }: &mut Work, step: &Step, secrets: &
         }
         _ => return,
     };
+    if let Some(original) = &step.original {
+        receipt.adopted = true;
+        receipt.original.extend(original.clone());
+    }
     if previous != Some(&receipt) {
         store.put(receipt);
     }

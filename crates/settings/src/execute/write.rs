@@ -154,7 +154,7 @@ impl Writer<'_> {
         if item.kind == Kind::Issuer {
             return Ok(issuer::delete(api, &item.address).await?);
         }
-        if let Some((record, fields)) = undeclared::before_deletion(step, self.plan) {
+        if let Some((record, fields)) = undeclared::before_removal(step, self.plan) {
             api.write(&record, &fields).await?;
         }
         let address = self.by_id(step).unwrap_or_else(|| item.address.clone());

@@ -22,7 +22,15 @@ pub(crate) async fn pending(
     let reversed = moved
         .filter_map(|it| Some(Move { from: it.item.address.clone(), to: it.moved_from.clone()? }));
     let mut pending: Vec<Move> = Vec::new();
-    for candidate in Vec::from_iter(settings.moved.iter().cloned().chain(reversed)) {
+    // An item can move inside a mount that moves too.
+    let mut declared = Vec::from_iter(settings.moved.iter().cloned());
+    declared.sort_by_key(|it| it.mounts().is_none());
+    for mut candidate in Vec::from_iter(declared.into_iter().chain(reversed)) {
+        if !candidate.is_rename() && !options.rollback {
+            let mut source = Item::at(candidate.from);
+            pending.iter().for_each(|it| it.relocate(&mut source));
+            candidate.from = source.address;
+        }
         let Move { from, to } = &candidate;
         // No release has declared the former name of an item that was created manually.
         let adopted = store.receipts.get(from).filter(|it| {

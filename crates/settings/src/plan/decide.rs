@@ -175,6 +175,7 @@ pub(super) fn step(item: &Item, class: Class, operation: StepKind) -> Step {
         is_lost: false,
         source: None,
         ending: None,
+        original: None,
         payload: Payload::default(),
     }
 }

@@ -22,6 +22,8 @@ pub(crate) struct Step {
     pub(crate) source: Option<Address>,
     /// The reason why the item is no longer managed after this update.
     pub(crate) ending: Option<Ending>,
+    /// The values from before an earlier adoption, if a rollback manages the item again.
+    pub(crate) original: Option<Fields>,
     pub(crate) payload: Payload,
 }
 

@@ -42,24 +42,34 @@ pub(super) fn unnamed(
     fields
 }
 
-/// Returns where the fields of a deleted item are recorded, if it can have undeclared ones.
+/// Returns where an item is recorded when it loses its receipt.
 fn record(Step { item, class, .. }: &Step) -> Option<Address> {
-    let is_recorded = matches!(item.kind, Kind::Path | Kind::Group) && !class.holds_data(item.kind)
-        || item.kind == Kind::Policy && item.fields.is_empty();
-    is_recorded.then(|| Address::new("", format!("{MOUNT}/deleted/{}", item.address)))
+    (!class.holds_data(item.kind) && item.kind != Kind::Once)
+        .then(|| Address::new("", format!("{MOUNT}/deleted/{}", item.address)))
 }
 
-/// Returns the record to write before an item is deleted, so that a rollback can restore it.
-pub(crate) fn before_deletion(step: &Step, work: &Work) -> Option<(Address, serde_json::Value)> {
+/// Returns whether an item can have fields that the document does not name.
+fn has_unnamed(item: &Item) -> bool {
+    matches!(item.kind, Kind::Path | Kind::Group)
+        || item.kind == Kind::Policy && item.fields.is_empty()
+}
+
+/// Returns the record to write before an item is deleted or handed over, so that a rollback can restore it.
+pub(crate) fn before_removal(step: &Step, work: &Work) -> Option<(Address, serde_json::Value)> {
     let mut fields = work.live.items.get(&step.item.address)?.clone();
     // The members of a group may be gone by then.
     fields.retain(|name, it| {
-        !is_sensitive(&step.item, step.class, name, it) && !name.starts_with("member_")
+        has_unnamed(&step.item)
+            && !is_sensitive(&step.item, step.class, name, it)
+            && !name.starts_with("member_")
     });
     let fields = unnamed(step, &fields, &work.schemas, &work.live.mounts, |it| {
         step.item.fields.contains_key(it)
     });
-    Some((record(step)?, json!({"fields": fields, "complete": step.item.fields.is_empty()})))
+    let adopted = work.store.receipts.get(&step.item.address).filter(|it| it.adopted);
+    let (original, complete) =
+        (adopted.map(|it| &it.original), has_unnamed(&step.item) && step.item.fields.is_empty());
+    Some((record(step)?, json!({"fields": fields, "complete": complete, "original": original})))
 }
 
 /// Returns the steps of a rollback that recreate manually created items, which were moved by copying them.
@@ -98,6 +108,16 @@ pub(super) async fn recall(
     schemas: &Schemas,
     options: Options,
 ) -> Result<(), SettingsError> {
+    for step in steps
+        .iter_mut()
+        .filter(|it| options.rollback && !store.receipts.contains_key(&it.item.address))
+    {
+        let Some(record) = record(step) else { continue };
+        let recorded = api.read(&record).await.map_err(SettingsError::reading(&record))?;
+        step.original = recorded
+            .filter(|it| it["original"].is_object())
+            .map(|it| to_fields(it["original"].clone()));
+    }
     for step in
         steps.iter_mut().filter(|it| it.operation == StepKind::Create && it.source.is_none())
     {
@@ -106,7 +126,7 @@ pub(super) async fn recall(
             step.source = Some(alias);
             continue;
         }
-        let former = match record(step) {
+        let former = match record(step).filter(|_| has_unnamed(&step.item)) {
             Some(_) if step.is_lost => store.receipts.get(&step.item.address).and_then(|it| {
                 let mut fields = it.observed.clone()?;
                 fields.retain(|name, _| {

@@ -92,6 +92,23 @@ async fn a_rollback_restores_an_adopted_item_wherever_the_apply_was_killed() {
 }
 
 #[tokio::test]
+async fn an_item_stays_adopted_when_its_removal_is_rolled_back() {
+    let before = "auth: {approle: {type: approle}}";
+    for removal in [before, "external: {auth: [approle]}"] {
+        let (server, role) =
+            (applied(before).await, json!({"token_ttl": 60, "token_policies": ["theirs"]}));
+        server.state().objects.insert(ROLE.into(), role.clone());
+        for (spec, rollback) in [(SPEC, false), (removal, false), (SPEC, true), (before, true)] {
+            let (secrets, options) =
+                (secrets("hunter2"), Options { rollback, ..Options::default() });
+            let plan = crate::plan(&server, &settings(spec), &secrets, options).await.unwrap();
+            crate::apply(&server, plan, &secrets, NOW).await.unwrap();
+        }
+        assert_eq!(server.get(ROLE), role, "{removal}");
+    }
+}
+
+#[tokio::test]
 async fn nothing_that_becomes_external_is_deleted_then_or_later() {
     let server = applied(SPEC).await;
     for spec in ["external: {policies: [ci], auth: [approle]}", "drift: report"] {
