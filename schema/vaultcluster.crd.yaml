@@ -3502,6 +3502,24 @@ spec:
                       type: string
                       nullable: true
                       description: A human-readable explanation.
+                    remedy:
+                      type: object
+                      nullable: true
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        action:
+                          type: string
+                          nullable: true
+                          description: The machine-readable name of the action.
+                        text:
+                          type: string
+                          nullable: true
+                          description: A human-readable instruction.
+                        command:
+                          type: string
+                          nullable: true
+                          description: The command, without the options that select the cluster.
+                      description: What an operator can do, if that is one known action.
                     lastTransitionTime:
                       type: string
                       nullable: true

@@ -1,10 +1,10 @@
 //! The isolated environment of one cluster, and the commands run in it.
 
-use std::cell::RefCell;
 use std::fs::{self, File};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
@@ -26,7 +26,7 @@ pub struct Home {
     folder: TempDir,
     address: Ipv4Addr,
     logs: AtomicU16,
-    disks: RefCell<Vec<Disk>>,
+    disks: Mutex<Vec<Disk>>,
     environment: Vec<(String, String)>,
 }
 
@@ -56,7 +56,7 @@ impl Home {
     pub fn new() -> Self {
         let folder = tempfile::Builder::new().prefix("vaultyard-e2e-").tempdir().unwrap();
         let (address, logs) = (addresses::free_block(), AtomicU16::new(0));
-        Self { folder, address, logs, disks: RefCell::default(), environment: Vec::new() }
+        Self { folder, address, logs, disks: Mutex::default(), environment: Vec::new() }
     }
 
     /// Adds these variables to the environment of its commands.
@@ -168,7 +168,7 @@ impl Home {
     #[track_caller]
     pub fn put_on_a_disk(&self, folder: &Path, mebibytes: u32) -> Disk {
         let disk = Disk::mount_over(folder, mebibytes);
-        self.disks.borrow_mut().push(disk.clone());
+        self.disks.lock().unwrap().push(disk.clone());
         disk
     }
 
@@ -251,7 +251,7 @@ impl Drop for Home {
     fn drop(&mut self) {
         self.processes().sweep();
         // Mounts may be nested, so unmount in reverse order.
-        self.disks.borrow().iter().rev().for_each(Disk::unmount);
+        self.disks.lock().unwrap().iter().rev().for_each(Disk::unmount);
         if std::thread::panicking() && std::env::var_os("VAULTYARD_E2E_KEEP").is_some() {
             self.folder.disable_cleanup(true);
             eprintln!("kept: {}", self.folder().display());
@@ -274,7 +274,6 @@ impl Said {
     ///
     /// # Panics
     /// If the command failed.
-    #[must_use]
     #[track_caller]
     pub fn done(self) -> String {
         assert_eq!(self.code, Some(0), "{self:#?}");

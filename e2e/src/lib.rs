@@ -37,6 +37,7 @@ pub mod postgres;
 mod processes;
 pub mod prometheus;
 mod released;
+pub mod sequences;
 mod status;
 mod team;
 pub mod verdict;

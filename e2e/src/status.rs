@@ -50,6 +50,9 @@ pub struct Condition {
     pub reason: String,
     /// The human-readable message.
     pub message: String,
+    /// `action`, `text` and `command`; empty if there is no remedy.
+    #[serde(default)]
+    pub remedy: BTreeMap<String, String>,
 }
 
 /// The status of a server.

@@ -1,6 +1,7 @@
 //! Checks the rules in CONTRIBUTING.md that rustfmt and clippy do not. Each rule is a pure function of a file's text,
 //! with a test that shows it can fail.
 
+mod callers;
 mod circles;
 mod code;
 mod dependencies;
@@ -78,6 +79,7 @@ fn faults_of(root: &Path, file: &File, is_for_tests: bool) -> Vec<Fault> {
     faults.extend(words::faults(file));
     if file.is_rust() {
         faults.extend(rust::faults(content, is_for_tests));
+        faults.extend(callers::faults(file));
         faults.extend(rust::advice(path, content));
     }
     if path.extension().is_some_and(|ending| ending == "md") {

@@ -163,10 +163,6 @@ impl ServerLog {
         let output = exec::run(&cluster.api, (&cluster.names, server), &words, None);
         match tokio::time::timeout(POD_TIMEOUT, output).await {
             Ok(Ok(output)) => serde_json::from_slice(output.expose()).map_err(failed),
-            Ok(Err(failure)) if failure.message().contains("unrecognized subcommand") => {
-                Err(cannot("its pod runs an older Vaultyard")
-                    .hint("run `vaultyard up --target kubernetes` to upgrade it"))
-            }
             Ok(Err(failure)) => Err(failure),
             Err(_) => Err(cannot("its pod does not respond")),
         }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use vaultyard_api::{Phase, Role, Server, Status};
+use vaultyard_model::status::ConditionType;
 use vaultyard_plan::reconcilers::{NAMES, PUBLIC_CERTIFICATE};
 
 /// A difference from the previous status.
@@ -266,7 +267,9 @@ fn condition_changes(before: &Status, after: &Status) -> Vec<Change> {
     kinds.extend(vanished.filter(|kind| find(after, kind).is_none()));
     kinds
         .into_iter()
-        .filter(|kind| *kind != "Ready" && find(before, kind) != find(after, kind))
+        .filter(|kind| {
+            *kind != ConditionType::Ready.name() && find(before, kind) != find(after, kind)
+        })
         .map(|kind| Change::Condition {
             kind: kind.to_owned(),
             holds: find(after, kind).unwrap_or(false),

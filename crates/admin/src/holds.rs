@@ -15,8 +15,6 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::shell::quoted;
 use vaultyard_runtime::system::SystemClock;
 
-use crate::kubernetes::Kubernetes;
-use crate::local::Local;
 use crate::{Caller, Guarded, Location, Result, record_action};
 
 /// How long a request may take to show in the status.
@@ -27,14 +25,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// One of the two holds.
 #[derive(Clone, Copy)]
-pub(crate) enum HoldKind {
+pub enum HoldKind {
+    /// `vaultyard seal`
     Seal,
+    /// `vaultyard pause`
     Pause,
 }
 
 /// The storage of a target's holds.
 #[async_trait(?Send)]
-pub(crate) trait HoldStore: Guarded {
+pub trait HoldAdmin: Guarded {
     /// Returns the cluster's name.
     async fn cluster_name(&self) -> Result<String>;
 
@@ -56,19 +56,16 @@ pub(crate) fn refuse_sealed(holds: &Holds) -> Result<()> {
 }
 
 /// The holds of one cluster, as changed by one operator.
-pub struct HoldAdmin {
+pub struct HoldOperator {
     location: Location,
-    store: Box<dyn HoldStore>,
+    store: Box<dyn HoldAdmin>,
     operator: String,
 }
 
-impl HoldAdmin {
+impl HoldOperator {
     /// Returns the holds of the cluster at `location`. `operator` is the name that is recorded.
     pub fn new(location: Location, operator: String) -> Self {
-        let store: Box<dyn HoldStore> = match &location {
-            Location::Local(state) => Box::new(Local::new(state.clone(), Caller::User)),
-            Location::Kubernetes(at) => Box::new(Kubernetes::new(at.clone())),
-        };
+        let store = crate::open(&location, Caller::User);
         Self { location, store, operator }
     }
 
@@ -129,6 +126,8 @@ impl HoldAdmin {
             until.map_err(|_| Failure::text(Kind::BadInput, "cannot pause: --for is too long"))?;
         let pause = Hold { until, ..self.hold(reason) };
         self.store.store(HoldKind::Pause, Some(&pause)).await?;
+        // A full disk has no room for the details.
+        let pause = self.store.holds().await?.pause.unwrap_or(pause);
         let duration = duration.map(|it| format!(" --for {}", Short(it))).unwrap_or_default();
         let reason = reason.map(|it| format!(" --reason {}", quoted(it))).unwrap_or_default();
         self.record(&format!("pause{duration}{reason}"), progress).await;

@@ -3,10 +3,12 @@
 //! `apply` runs preflight checks and installs RBAC rules, controllers and the `VaultCluster`. The controllers do the rest.
 
 mod apply;
+mod certificates;
 pub mod check;
 pub mod connect;
 mod copy;
 mod destroy;
+mod document_check;
 mod empty_fields;
 pub(crate) mod environment;
 mod exact_spec;
@@ -15,8 +17,12 @@ mod guard;
 pub mod held_requests;
 mod holds;
 mod import;
+mod inspection;
 pub mod install;
+mod keys;
+mod lock;
 pub mod login;
+mod logs;
 mod observe;
 pub(crate) mod open_snapshot;
 pub mod operations;
@@ -34,6 +40,9 @@ mod repair;
 mod restore;
 mod retire;
 mod rollback;
+mod rotation;
+mod sealed_restore;
+mod snapshots;
 mod waiting;
 
 use std::time::Duration;
@@ -43,7 +52,7 @@ use tokio::sync::OnceCell;
 use vaultyard_api::Status;
 use vaultyard_controllers::{declared, version_change};
 use vaultyard_manifest::Target;
-use vaultyard_model::Cluster;
+use vaultyard_model::{Cluster, Secret};
 use vaultyard_plan::operation::Operation;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::document::Document;
@@ -51,17 +60,17 @@ use vaultyard_runtime::failure::failed;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::settings::ServerApi;
-use vaultyard_settings::access::Directory;
-use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings, SettingsError};
+use vaultyard_settings::SettingsError;
 use vaultyard_target_kubernetes::kind::SECRET;
 use vaultyard_target_kubernetes::{Api, Reference};
 use vaultyard_vault::verification::replay::Replayed;
 
 use self::connect::ClusterHandle;
+use crate::guard::{lock, perform};
 use crate::{
     AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions,
     DestroyPlan, Endpoint, Guarded, KubernetesLocation, Location, Observation, Plan, Protection,
-    ProxyStatus, RestorePlan, Result, settings,
+    ProxyStatus, RehearsalAdmin, Result, settings,
 };
 
 /// A cluster on Kubernetes.
@@ -81,16 +90,6 @@ impl Kubernetes {
     /// Sets the caller. Only settings operations check it, because they bypass the controllers that enforce approvals.
     pub(crate) fn for_caller(self, caller: Caller) -> Self {
         Self { caller, ..self }
-    }
-
-    /// Runs `work` as the administrator through a proxy.
-    async fn with_api<T>(
-        &self,
-        work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
-    ) -> Result<T> {
-        self.permit(Operation::LogIn).await?;
-        let run = async |client: &_, login| settings::with_login(client, login, work).await;
-        login::as_administrator(self.cluster().await?, run).await?
     }
 
     /// Returns the name of the kubeconfig context, unless the configuration is that of a pod.
@@ -156,42 +155,6 @@ impl ClusterAdmin for Kubernetes {
         login::log_in(self.cluster().await?).await
     }
 
-    async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets> {
-        let read = async |name: &str, key: &str| {
-            let secret = Reference::within(SECRET, cluster.namespace.as_str(), name);
-            self.api().await?.secret_value(&secret, key).await.map_err(failed)
-        };
-        settings::secrets(cluster, settings, read).await
-    }
-
-    async fn plan_settings(
-        &self,
-        settings: &Settings,
-        secrets: &Secrets,
-        options: Options,
-    ) -> Result<vaultyard_settings::Plan> {
-        self.with_api(async |api| vaultyard_settings::plan(api, settings, secrets, options).await)
-            .await
-    }
-
-    async fn apply_settings(
-        &self,
-        plan: vaultyard_settings::Plan,
-        secrets: &Secrets,
-        progress: &Progress,
-    ) -> Result<Outcome> {
-        self.permit(Operation::ApplySettings).await?;
-        self.with_api(async |api| settings::apply(api, plan, secrets, progress).await).await
-    }
-
-    async fn read_settings(&self) -> Result<Inventory> {
-        self.with_api(async |api| vaultyard_settings::inventory(api).await).await
-    }
-
-    async fn read_access(&self) -> Result<Directory> {
-        self.with_api(async |api| Directory::read(api).await).await
-    }
-
     async fn authorize(&self, request: &ApplyRequest, progress: &Progress) -> Result<()> {
         let release = request.release(progress).await?;
         let (api, names) =
@@ -211,6 +174,11 @@ impl ClusterAdmin for Kubernetes {
         let version = connect::version(api).await?;
         progress.done(format!("connected to Kubernetes {version} at {}", api.address()));
         self.authorize(request, progress).await?;
+        let cluster = ClusterHandle {
+            api: api.clone(),
+            names: Names::for_cluster(&request.document.cluster),
+        };
+        lock(&cluster, Operation::Apply, self.caller).await?.release().await;
         request.edit_file()?;
         apply::apply(api, request, progress).await
     }
@@ -235,19 +203,12 @@ impl ClusterAdmin for Kubernetes {
         request: &ApplyRequest,
         progress: &Progress,
     ) -> Result<()> {
-        rollback::Steps::new(self, restore, request, progress).await?.run().await
+        let steps = rollback::Steps::new(self, restore, request, progress).await?;
+        perform(self, Operation::RollBack, steps.run()).await
     }
 
     async fn finish_rollback(&self, _: Duration, _: &Progress) -> Result<()> {
         self.cluster().await?.annotate(vaultyard_controllers::rollback::ROLLBACK, None).await
-    }
-
-    async fn plan_restore(&self, snapshot: &str, progress: &Progress) -> Result<RestorePlan> {
-        restore::plan(self, snapshot, progress).await
-    }
-
-    async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<()> {
-        restore::restore(self, plan, progress).await
     }
 
     async fn plan_destroy(&self, options: DestroyOptions) -> Result<Option<DestroyPlan>> {
@@ -267,7 +228,26 @@ impl ClusterAdmin for Kubernetes {
         environment::mark(api, cluster, protection).await?;
         protection::show(api, &Names::for_cluster(cluster), &permit).await
     }
+}
 
+impl settings::SettingsAccess for Kubernetes {
+    async fn with_api<T>(
+        &self,
+        work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
+    ) -> Result<T> {
+        self.permit(Operation::LogIn).await?;
+        let run = async |client: &_, login| settings::with_login(client, login, work).await;
+        login::as_administrator(self.cluster().await?, run).await?
+    }
+
+    async fn secret(&self, cluster: &Cluster, name: &str, key: &str) -> Result<Option<Secret>> {
+        let secret = Reference::within(SECRET, cluster.namespace.as_str(), name);
+        self.api().await?.secret_value(&secret, key).await.map_err(failed)
+    }
+}
+
+#[async_trait(?Send)]
+impl RehearsalAdmin for Kubernetes {
     async fn copy_from(
         &self,
         original: &Location,

@@ -1,14 +1,18 @@
 //! The operations of an administrator on a cluster: plan, apply, roll back, restore, copy, destroy and log in.
 //!
-//! [`open`] returns a [`ClusterAdmin`] for either target: [`local`] or [`kubernetes`]. Nothing here reads arguments or
+//! [`open`] returns an [`Admin`] for either target: [`local`] or [`kubernetes`]. Nothing here reads arguments or
 //! prompts. An operation that needs confirmation has one method that describes it and one that performs it.
 
 pub mod audit;
+pub mod certificates;
 pub mod changes;
 mod endpoint;
+mod file_check;
 mod guard;
 mod holds;
 pub mod images;
+mod inspection;
+pub mod keys;
 pub mod kubernetes;
 pub mod local;
 mod location;
@@ -16,6 +20,7 @@ mod observation;
 mod plan;
 mod published;
 mod record;
+mod rehearsal;
 pub mod repair;
 mod request;
 mod restore;
@@ -40,23 +45,23 @@ use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
-use vaultyard_settings::access::Directory;
-use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings};
-use vaultyard_vault::verification::replay::Replayed;
 
 pub use endpoint::{AdminSession, Endpoint};
-pub use guard::Guarded;
-pub use holds::HoldAdmin;
+pub use guard::{Guarded, OperationLock};
+pub use holds::{HoldAdmin, HoldKind, HoldOperator};
+pub use inspection::{InspectionAdmin, LogRequest, Print};
 pub use location::{Caller, DELIVERY_VARIABLE, KubernetesLocation, Location};
 pub use observation::{Activity, Observation, ProxyStatus};
 pub use plan::{DestroyPlan, Plan, RestorePlan};
 pub use published::{WaitLimits, until_published, until_resolved};
 pub use record::record_action;
+pub use rehearsal::RehearsalAdmin;
 pub use request::{Applied, ApplyRequest, DestroyOptions, Protection, ServerChange, Takeover};
 pub use rollback::Declared;
 pub use saved_plan::SavedPlan;
 pub use secret_restore::SecretRestorePlan;
 pub use servers::refuse_unknown_server;
+pub use settings::SettingsAdmin;
 pub use snapshot_admin::{OpenSnapshot, SnapshotAdmin, SnapshotSession};
 pub use table::table;
 
@@ -64,7 +69,7 @@ pub use table::table;
 pub type Result<T, E = Failure> = std::result::Result<T, E>;
 
 /// Returns the admin interface for the cluster at `location`, which need not exist yet. Sends no request.
-pub fn open(location: &Location, caller: Caller) -> Box<dyn ClusterAdmin> {
+pub fn open(location: &Location, caller: Caller) -> Box<dyn Admin> {
     match location {
         Location::Local(state) => Box::new(local::Local::new(state.clone(), caller)),
         Location::Kubernetes(at) => {
@@ -73,9 +78,24 @@ pub fn open(location: &Location, caller: Caller) -> Box<dyn ClusterAdmin> {
     }
 }
 
-/// The operations on one cluster. Those that change it enforce the protection of a pipeline's environment.
+/// All operations on one cluster. Each subject is a trait, which each target implements in a module of that name.
+pub trait Admin:
+    ClusterAdmin
+    + repair::ServerAdmin
+    + SnapshotAdmin
+    + keys::KeyAdmin
+    + certificates::CertificateAdmin
+    + HoldAdmin
+    + InspectionAdmin
+{
+}
+
+impl Admin for local::Local {}
+impl Admin for kubernetes::Kubernetes {}
+
+/// The lifecycle of a cluster, and everything else that a pipeline needs.
 #[async_trait(?Send)]
-pub trait ClusterAdmin {
+pub trait ClusterAdmin: SettingsAdmin + RehearsalAdmin {
     /// Fails unless there is exactly one cluster at the location.
     async fn locate(&self) -> Result<()>;
 
@@ -119,31 +139,6 @@ pub trait ClusterAdmin {
     /// Applies a document to a running cluster, and waits until it is rolled out.
     async fn apply(&self, request: &ApplyRequest, progress: &Progress) -> Result<Applied>;
 
-    /// Reads the secrets that the settings refer to, from where the document of `cluster` allows.
-    async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets>;
-
-    /// Returns what applying the settings would change.
-    async fn plan_settings(
-        &self,
-        settings: &Settings,
-        secrets: &Secrets,
-        options: Options,
-    ) -> Result<vaultyard_settings::Plan>;
-
-    /// Applies a plan of [`plan_settings`](Self::plan_settings).
-    async fn apply_settings(
-        &self,
-        plan: vaultyard_settings::Plan,
-        secrets: &Secrets,
-        progress: &Progress,
-    ) -> Result<Outcome>;
-
-    /// Returns all settings that the cluster has.
-    async fn read_settings(&self) -> Result<Inventory>;
-
-    /// Reads the policies and all principals of the cluster.
-    async fn read_access(&self) -> Result<Directory>;
-
     /// Returns whether this document requires a full restart, which [`apply`](Self::apply) refuses.
     fn needs_restart(&self, _: &Document) -> bool {
         false
@@ -176,12 +171,6 @@ pub trait ClusterAdmin {
     /// Completes a rollback that was interrupted after it restored the data.
     async fn finish_rollback(&self, timeout: Duration, progress: &Progress) -> Result<()>;
 
-    /// Describes the restore of a snapshot.
-    async fn plan_restore(&self, snapshot: &str, progress: &Progress) -> Result<RestorePlan>;
-
-    /// Replaces all data with a snapshot.
-    async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<()>;
-
     /// Describes what [`destroy`](Self::destroy) would delete; `None` if there is nothing and that is allowed.
     async fn plan_destroy(&self, options: DestroyOptions) -> Result<Option<DestroyPlan>>;
 
@@ -190,22 +179,4 @@ pub trait ClusterAdmin {
 
     /// Records on the cluster, if it exists, which changes are allowed.
     async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()>;
-
-    /// Creates the cluster as a rehearsal copy of `original`. Returns false if that does not exist.
-    async fn copy_from(
-        &self,
-        original: &Location,
-        copy: &Document,
-        progress: &Progress,
-    ) -> Result<bool>;
-
-    /// Returns the most recent client reads of `original`, with tokens for this copy.
-    async fn recorded_reads(
-        &self,
-        original: &Location,
-        progress: &Progress,
-    ) -> Result<Vec<Replayed>>;
-
-    /// Deletes a rehearsal copy with its data and keys, if it exists. Refuses any other cluster.
-    async fn discard_copy(&self, copy: &Document, progress: &Progress) -> Result<()>;
 }

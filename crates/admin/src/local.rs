@@ -1,18 +1,25 @@
 //! The operations on a cluster on this machine, through its state directory and the control socket of its `up`.
 
 mod apply;
+mod certificates;
+mod check;
 mod copy;
 mod destroy;
 mod guard;
 mod holds;
 mod import;
+mod inspection;
+mod keys;
+mod lock;
+mod logs;
 mod observe;
-mod open_snapshot;
 mod plan;
-mod rekey;
 mod repair;
+mod restart;
 mod restore;
 mod rollback;
+mod rotation;
+mod snapshots;
 mod start;
 mod stop;
 
@@ -23,9 +30,10 @@ use async_trait::async_trait;
 use vaultyard_api::Status;
 use vaultyard_certificates::tls::client_config;
 use vaultyard_daemon::control::client::{AskError, Control};
+use vaultyard_daemon::keys::KeyStorage;
 use vaultyard_daemon::login::{self, LoggedIn};
 use vaultyard_daemon::state::{self, LocalState};
-use vaultyard_daemon::{change, document, snapshots};
+use vaultyard_daemon::{change, document};
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
 use vaultyard_plan::operation::Operation;
@@ -35,19 +43,17 @@ use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::settings::ServerApi;
-use vaultyard_runtime::snapshots::listed;
 use vaultyard_runtime::system::read_text;
-use vaultyard_settings::access::Directory;
-use vaultyard_settings::{Inventory, Options, Outcome, Secrets, Settings, SettingsError};
+use vaultyard_settings::SettingsError;
 use vaultyard_vault::verification::replay::Replayed;
 
-pub use self::start::until_restarted;
 use crate::endpoint::refuse_login_to_copy;
+use crate::guard::perform;
 use crate::holds::refuse_sealed;
 use crate::{
     AdminSession, Applied, ApplyRequest, Caller, ClusterAdmin, Declared, DestroyOptions,
-    DestroyPlan, Endpoint, Guarded, Location, Observation, Plan, Protection, RestorePlan, Result,
-    settings,
+    DestroyPlan, Endpoint, Guarded, Location, Observation, Plan, Protection, RehearsalAdmin,
+    Result, SnapshotAdmin, settings,
 };
 
 /// The timeout for listing the snapshots in a bucket.
@@ -75,23 +81,12 @@ impl Local {
         state::known(self.state.as_deref())
     }
 
-    fn control(&self) -> Result<Control> {
-        state::control(self.state.as_deref())
+    async fn open_keys(&self) -> Result<(LocalState, KeyStorage)> {
+        vaultyard_daemon::keys::open_from_state(self.state.as_deref()).await
     }
 
-    /// Runs `work` as the administrator through the proxy, which follows a change of leader.
-    async fn with_api<T>(
-        &self,
-        work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
-    ) -> Result<T> {
-        self.locate().await?;
-        self.permit(Operation::LogIn).await?;
-        let known = self.known()?;
-        let roots = read_text(&known.state.paths().pki().join("ca/root.crt"))?;
-        let tls = client_config(roots.as_bytes(), None, &["http/1.1"]).map_err(failed)?;
-        let proxy =
-            identities::client(known.layout.proxy.into(), known.layout.proxy.ip().into(), &tls);
-        settings::with_login(&proxy, login::log_in(&known).await?.login, work).await
+    fn control(&self) -> Result<Control> {
+        state::control(self.state.as_deref())
     }
 }
 
@@ -130,10 +125,10 @@ impl ClusterAdmin for Local {
     async fn status_with_snapshots(&self) -> Result<Status> {
         let status = self.status().await?;
         // `snapshot list` reports listing errors. They must not hide the status of the servers.
-        let Ok(repository) = snapshots::repository(&self.known()?) else { return Ok(status) };
-        let stored = tokio::time::timeout(LIST_TIMEOUT, repository.list()).await;
-        let snapshots =
-            stored.ok().and_then(Result::ok).map(|all| all.into_iter().map(listed).collect());
+        let snapshots = tokio::time::timeout(LIST_TIMEOUT, self.list_snapshots())
+            .await
+            .ok()
+            .and_then(Result::ok);
         Ok(Status { snapshots, ..status })
     }
 
@@ -164,38 +159,6 @@ impl ClusterAdmin for Local {
         refuse_login_to_copy(&known.document.cluster)?;
         let LoggedIn { login, server, .. } = login::log_in(&known).await?;
         Ok(AdminSession { login, host: server.to_string() })
-    }
-
-    async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets> {
-        settings::secrets(cluster, settings, async |_, _| Ok(None)).await
-    }
-
-    async fn plan_settings(
-        &self,
-        settings: &Settings,
-        secrets: &Secrets,
-        options: Options,
-    ) -> Result<vaultyard_settings::Plan> {
-        self.with_api(async |api| vaultyard_settings::plan(api, settings, secrets, options).await)
-            .await
-    }
-
-    async fn apply_settings(
-        &self,
-        plan: vaultyard_settings::Plan,
-        secrets: &Secrets,
-        progress: &Progress,
-    ) -> Result<Outcome> {
-        self.permit(Operation::ApplySettings).await?;
-        self.with_api(async |api| settings::apply(api, plan, secrets, progress).await).await
-    }
-
-    async fn read_settings(&self) -> Result<Inventory> {
-        self.with_api(async |api| vaultyard_settings::inventory(api).await).await
-    }
-
-    async fn read_access(&self) -> Result<Directory> {
-        self.with_api(async |api| Directory::read(api).await).await
     }
 
     async fn authorize(&self, _: &ApplyRequest, _: &Progress) -> Result<()> {
@@ -239,19 +202,12 @@ impl ClusterAdmin for Local {
         request: &ApplyRequest,
         progress: &Progress,
     ) -> Result<()> {
-        rollback::roll_back(self, restore, request, progress).await
+        perform(self, Operation::RollBack, rollback::roll_back(self, restore, request, progress))
+            .await
     }
 
     async fn finish_rollback(&self, timeout: Duration, progress: &Progress) -> Result<()> {
         rollback::finish(self, timeout, progress).await
-    }
-
-    async fn plan_restore(&self, snapshot: &str, progress: &Progress) -> Result<RestorePlan> {
-        restore::plan(self, snapshot, progress).await
-    }
-
-    async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<()> {
-        restore::restore(self, plan, progress).await
     }
 
     async fn plan_destroy(&self, _: DestroyOptions) -> Result<Option<DestroyPlan>> {
@@ -265,7 +221,26 @@ impl ClusterAdmin for Local {
     async fn protect(&self, _: &Cluster, protection: &Protection) -> Result<()> {
         guard::protect(self, protection)
     }
+}
 
+impl settings::SettingsAccess for Local {
+    async fn with_api<T>(
+        &self,
+        work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
+    ) -> Result<T> {
+        self.locate().await?;
+        self.permit(Operation::LogIn).await?;
+        let known = self.known()?;
+        let roots = read_text(&known.state.paths().pki().join("ca/root.crt"))?;
+        let tls = client_config(roots.as_bytes(), None, &["http/1.1"]).map_err(failed)?;
+        let proxy =
+            identities::client(known.layout.proxy.into(), known.layout.proxy.ip().into(), &tls);
+        settings::with_login(&proxy, login::log_in(&known).await?.login, work).await
+    }
+}
+
+#[async_trait(?Send)]
+impl RehearsalAdmin for Local {
     async fn copy_from(
         &self,
         original: &Location,

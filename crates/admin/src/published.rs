@@ -133,7 +133,7 @@ fn blocker(rows: &[&Row], status: &Status) -> Option<(String, bool)> {
     for shown in rows.iter().filter_map(|row| row.condition.as_ref()) {
         let condition = status.conditions.iter().find(|it| it.kind == shown.kind);
         if condition.is_none_or(|it| it.status != "True") {
-            kinds.push(shown.kind);
+            kinds.push(shown.kind.name());
             messages.push(condition.map_or("it has not been checked yet", |it| &it.message));
             is_refused |= condition.is_some_and(|it| it.reason == shown.waits[1]);
         }

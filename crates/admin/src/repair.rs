@@ -18,29 +18,21 @@ use serde::{Deserialize, Serialize};
 use vaultyard_api::{Phase, Status};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_plan::compaction::Compaction;
+use vaultyard_plan::operation::Operation;
 use vaultyard_plan::repair::RepairStep;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::faults;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system::SystemClock;
 
-use crate::kubernetes::Kubernetes;
-use crate::local::Local;
-use crate::{Caller, Guarded, Location, Result, wait};
+use crate::guard::perform;
+use crate::{Guarded, Result, wait};
 
 /// How long one server may take to rejoin, which includes provisioning a volume and receiving all data.
 const REJOIN_TIMEOUT: Duration = Duration::from_mins(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The age at which the journal of an interrupted command is ignored.
 const JOURNAL_LIFETIME: SignedDuration = SignedDuration::from_hours(24);
-
-/// Returns the servers of the cluster at `location`. Sends no request.
-pub fn open(location: &Location, caller: Caller) -> Box<dyn ServerAdmin> {
-    match location {
-        Location::Local(state) => Box::new(Local::new(state.clone(), caller)),
-        Location::Kubernetes(at) => Box::new(Kubernetes::new(at.clone())),
-    }
-}
 
 /// The steps on a cluster's servers. Those that change the cluster enforce the protection of a pipeline's environment.
 #[async_trait(?Send)]
@@ -56,6 +48,9 @@ pub trait ServerAdmin: Guarded {
 
     /// Deletes a server's storage, and has the server start with new storage.
     async fn replace_storage(&self, server: &str, progress: &Progress) -> Result<()>;
+
+    /// Prints what an operator has to do about servers that cannot be reached to fence them.
+    async fn report_unreachable(&self, _: &Progress) {}
 
     /// Returns the text of the journal.
     async fn journal(&self) -> Result<Option<String>>;
@@ -110,6 +105,18 @@ async fn current_status(admin: &dyn ServerAdmin) -> Result<Status> {
         )),
         _ => Ok(status),
     }
+}
+
+/// Deletes the data that recoveries and restores have set aside on each server.
+pub async fn delete_copies(admin: &dyn ServerAdmin, progress: &Progress) -> Result<()> {
+    let delete = async {
+        for server in current_status(admin).await?.servers {
+            step(admin, RepairStep::DeleteCopies, &server.name, progress).await?;
+            progress.done(format!("{} has no copy from a recovery", server.name));
+        }
+        Ok(())
+    };
+    perform(admin, Operation::DeleteCopies, delete).await
 }
 
 /// Refuses a cluster whose data is in a bucket.

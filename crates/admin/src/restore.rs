@@ -32,6 +32,15 @@ pub(crate) fn test_failed(failure: Failure) -> Failure {
     )
 }
 
+/// Returns the error for `unseal --restore` on a cluster that clients can reach.
+pub(crate) fn not_sealed() -> Failure {
+    Failure::text(
+        Kind::Refused,
+        "cannot restore before clients are let in: the cluster is not sealed",
+    )
+    .hint("nothing was changed; run `vaultyard snapshot restore NAME`")
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;

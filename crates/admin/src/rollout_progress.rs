@@ -86,14 +86,16 @@ mod tests {
     use super::*;
     use crate::timeline::tests::status;
     use vaultyard_api::Condition;
+    use vaultyard_model::status::ConditionType;
 
     #[test]
     fn a_server_that_went_at_once_is_in_the_timeline() {
         let under_way = Condition {
-            kind: "RolledOut".to_owned(),
+            kind: ConditionType::RolledOut.name().to_owned(),
             status: "False".to_owned(),
             reason: "Progressing".to_owned(),
             message: String::new(),
+            remedy: None,
         };
         let (serves, silent) = (Some(false), None);
         let progress = Progress::quiet();

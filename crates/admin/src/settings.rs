@@ -2,17 +2,98 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use vaultyard_model::cluster::SecretSource;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::{Cluster, Secret};
+use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::settings::{ServerApi, file_secret};
 use vaultyard_runtime::system::SystemClock;
-use vaultyard_settings::{Outcome, Plan, Secrets, Settings, SettingsError};
+use vaultyard_settings::access::Directory;
+use vaultyard_settings::{Inventory, Options, Outcome, Plan, Secrets, Settings, SettingsError};
 use vaultyard_vault::{Client, Login};
 
-use crate::Result;
+use crate::{Guarded, Result};
+
+/// The operations on a cluster's settings.
+#[async_trait(?Send)]
+pub trait SettingsAdmin {
+    /// Reads the secrets that the settings refer to, from where the document of `cluster` allows.
+    async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets>;
+
+    /// Returns what applying the settings would change.
+    async fn plan_settings(
+        &self,
+        settings: &Settings,
+        secrets: &Secrets,
+        options: Options,
+    ) -> Result<Plan>;
+
+    /// Applies a plan of [`plan_settings`](Self::plan_settings).
+    async fn apply_settings(
+        &self,
+        plan: Plan,
+        secrets: &Secrets,
+        progress: &Progress,
+    ) -> Result<Outcome>;
+
+    /// Returns all settings that the cluster has.
+    async fn read_settings(&self) -> Result<Inventory>;
+
+    /// Reads the policies and all principals of the cluster.
+    async fn read_access(&self) -> Result<Directory>;
+}
+
+/// A target's access to its servers and Secrets, from which [`SettingsAdmin`] follows.
+pub(crate) trait SettingsAccess: Guarded {
+    /// Runs `work` as the administrator through a proxy, which follows a change of leader.
+    async fn with_api<T>(
+        &self,
+        work: impl AsyncFnOnce(&ServerApi) -> Result<T, SettingsError>,
+    ) -> Result<T>;
+
+    /// Reads an entry of a Kubernetes Secret.
+    async fn secret(&self, _: &Cluster, _name: &str, _key: &str) -> Result<Option<Secret>> {
+        Ok(None)
+    }
+}
+
+#[async_trait(?Send)]
+impl<T: SettingsAccess> SettingsAdmin for T {
+    async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets> {
+        secrets(cluster, settings, async |name, key| self.secret(cluster, name, key).await).await
+    }
+
+    async fn plan_settings(
+        &self,
+        settings: &Settings,
+        secrets: &Secrets,
+        options: Options,
+    ) -> Result<Plan> {
+        self.with_api(async |api| vaultyard_settings::plan(api, settings, secrets, options).await)
+            .await
+    }
+
+    async fn apply_settings(
+        &self,
+        plan: Plan,
+        secrets: &Secrets,
+        progress: &Progress,
+    ) -> Result<Outcome> {
+        self.admit(Operation::ApplySettings).await?;
+        self.with_api(async |api| apply(api, plan, secrets, progress).await).await
+    }
+
+    async fn read_settings(&self) -> Result<Inventory> {
+        self.with_api(async |api| vaultyard_settings::inventory(api).await).await
+    }
+
+    async fn read_access(&self) -> Result<Directory> {
+        self.with_api(async |api| Directory::read(api).await).await
+    }
+}
 
 /// Runs `work` through this client, and revokes the login afterwards.
 pub(crate) async fn with_login<T>(
@@ -32,7 +113,7 @@ pub(crate) async fn with_login<T>(
     })
 }
 
-pub(crate) async fn apply(
+async fn apply(
     api: &ServerApi,
     plan: Plan,
     secrets: &Secrets,
@@ -50,7 +131,7 @@ pub(crate) async fn apply(
 }
 
 /// Reads the secrets that the settings refer to. `kubernetes` reads an entry of a Secret.
-pub(crate) async fn secrets(
+async fn secrets(
     cluster: &Cluster,
     settings: &Settings,
     kubernetes: impl AsyncFn(&str, &str) -> Result<Option<Secret>>,

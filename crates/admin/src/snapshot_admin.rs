@@ -1,23 +1,25 @@
-//! The operations on the contents of a snapshot: opening a copy of it, and restoring single secrets.
+//! The operations on a cluster's snapshots.
 
 use std::path::PathBuf;
 use std::pin::Pin;
 
+use async_trait::async_trait;
 use tokio::sync::oneshot;
+use vaultyard_api::operation::TakenSnapshot;
+use vaultyard_api::{Listed, VerifiedSnapshot};
 use vaultyard_daemon::restore_test::SnapshotUser;
 use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::SnapshotAccess;
+use vaultyard_runtime::snapshots::named;
+use vaultyard_snapshots::folder::Name;
 use vaultyard_vault::{Client, Login};
 
-use crate::kubernetes::{self, Kubernetes};
-use crate::local::Local;
-use crate::repair::ServerAdmin;
+use crate::guard::perform;
 use crate::secret_restore::{self, KvClient};
-use crate::wait::unless_sealed;
-use crate::{Result, SecretRestorePlan};
+use crate::{Guarded, RestorePlan, Result, SecretRestorePlan};
 
 /// An isolated, temporary copy of a snapshot.
 pub struct OpenSnapshot {
@@ -54,6 +56,11 @@ impl SnapshotSession {
         Ok(Self { snapshot: OpenSnapshot { cluster, access, program }, close, task })
     }
 
+    /// Prints what the copy lacks.
+    pub(crate) fn report_omissions(&self, progress: &Progress) {
+        self.snapshot.access.copy.omissions.iter().for_each(|note| progress.done(note));
+    }
+
     /// Returns the copy.
     pub fn snapshot(&self) -> &OpenSnapshot {
         &self.snapshot
@@ -71,30 +78,93 @@ impl SnapshotSession {
     }
 }
 
-/// The snapshots of a cluster. In a protected environment, every operation requires a maintenance.
-pub enum SnapshotAdmin {
-    /// A cluster on this machine.
-    Local(Local),
-    /// A cluster on Kubernetes.
-    Kubernetes(Box<Kubernetes>),
-}
+/// The snapshots of a cluster.
+#[async_trait(?Send)]
+pub trait SnapshotAdmin: Guarded {
+    /// Lists the snapshots, oldest first.
+    async fn list_snapshots(&self) -> Result<Vec<Listed>>;
 
-impl SnapshotAdmin {
+    /// Takes a snapshot from the leader.
+    async fn take_snapshot(&self, progress: &Progress) -> Result<TakenSnapshot>;
+
+    /// Verifies a snapshot, by default the newest. With `restore`, also opens it in a temporary server.
+    async fn verify_snapshot(
+        &self,
+        name: Option<&str>,
+        restore: bool,
+        progress: &Progress,
+    ) -> Result<VerifiedSnapshot>;
+
+    /// Deletes a snapshot.
+    async fn delete_snapshot(&self, name: &str, progress: &Progress) -> Result<()>;
+
+    /// Describes the restore of a snapshot.
+    async fn plan_restore(&self, name: &str, progress: &Progress) -> Result<RestorePlan>;
+
+    /// Replaces all data with a snapshot.
+    async fn restore(&self, plan: &RestorePlan, progress: &Progress) -> Result<()>;
+
+    /// Replaces all data of a sealed cluster with a snapshot, before any client can reach it.
+    async fn restore_sealed(&self, name: &str, progress: &Progress) -> Result<()>;
+
     /// Starts an isolated copy of a snapshot.
-    pub async fn open(&self, name: &str, progress: &Progress) -> Result<SnapshotSession> {
-        self.servers().permit(Operation::OpenSnapshot).await?;
-        let session = match self {
-            Self::Local(local) => local.open_snapshot(name, progress).await?,
-            Self::Kubernetes(at) => {
-                kubernetes::open_snapshot::open(at.cluster().await?, name, progress).await?
-            }
-        };
-        session.snapshot.access.copy.omissions.iter().for_each(|note| progress.done(note));
-        Ok(session)
-    }
+    async fn open_snapshot(&self, name: &str, progress: &Progress) -> Result<SnapshotSession>;
 
     /// Compares the KV secrets at `path` in a snapshot with those in the cluster.
-    pub async fn plan_secret_restore(
+    async fn plan_secret_restore(
+        &self,
+        name: &str,
+        path: &str,
+        progress: &Progress,
+    ) -> Result<SecretRestorePlan>;
+
+    /// Applies a plan of [`plan_secret_restore`](Self::plan_secret_restore).
+    async fn restore_secrets(&self, plan: &SecretRestorePlan, progress: &Progress) -> Result<()>;
+
+    /// Describes the deletion of a snapshot.
+    async fn plan_snapshot_deletion(&self, name: &str) -> Result<String> {
+        let (name, all) = (named(name)?, self.list_snapshots().await?);
+        let snapshot = all
+            .iter()
+            .find(|it| it.name == name.to_string())
+            .ok_or_else(|| unknown_snapshot(&name))?;
+        Ok(deletion_warning(&all, &snapshot.name))
+    }
+}
+
+/// Describes what is lost with one of these snapshots.
+pub(crate) fn deletion_warning(all: &[Listed], name: &str) -> String {
+    let tested = Vec::from_iter(all.iter().filter(|it| it.proven.is_some()).map(|it| &it.name));
+    let last = match all {
+        [_] => ", which is the only one",
+        _ if tested == [name] => ", which is the only tested one",
+        _ => "",
+    };
+    format!("This removes the snapshot {name}{last}. Data that only this snapshot has is lost.")
+}
+
+/// Returns the error for a snapshot that does not exist.
+pub(crate) fn unknown_snapshot(name: &Name) -> Failure {
+    Failure::text(Kind::BadInput, format!("there is no snapshot {name}"))
+        .hint("run `vaultyard snapshot list` to see the available snapshots")
+}
+
+/// Logs in as the administrator for a restore of single secrets.
+pub(crate) trait KvAccess: SnapshotAdmin + Sized {
+    async fn as_administrator<T>(
+        &self,
+        work: impl AsyncFnOnce(&Client, Login) -> Result<T>,
+    ) -> Result<T>;
+
+    async fn with_kv<T>(&self, work: impl AsyncFnOnce(&KvClient) -> Result<T>) -> Result<T> {
+        let run = async |client: &Client, login: Login| {
+            let live = KvClient::new(client, &login.token, "the cluster");
+            client.with_token(&login.token).revoke_after(work(&live)).await
+        };
+        self.as_administrator(run).await
+    }
+
+    async fn compare_secrets(
         &self,
         name: &str,
         path: &str,
@@ -102,56 +172,22 @@ impl SnapshotAdmin {
     ) -> Result<SecretRestorePlan> {
         secret_restore::check_path(path)?;
         // Opening the snapshot takes long, so first check that the cluster can be written to.
-        self.servers().permit(Operation::RestoreSecrets).await?;
-        let status = unless_sealed(self.servers().observe_servers().await?)?;
-        if let Some(lost) = status.lost_quorum() {
-            let what = format!("cannot restore {path}: {}", lost.message);
-            return Err(Failure::text(Kind::Refused, what));
-        }
+        self.admit(Operation::RestoreSecrets).await?;
         let plan = async |snapshot: &OpenSnapshot| {
             let SnapshotAccess { address, roots, copy, .. } = &snapshot.access;
             let tls = identities::anonymous(roots)?;
             let client = identities::client((*address).into(), address.ip().into(), &tls);
             let source = KvClient::new(&client, &copy.token, "the snapshot");
-            self.with_cluster(async |live| {
+            self.with_kv(async |live| {
                 secret_restore::plan(snapshot, path, (&source, live), progress).await
             })
             .await
         };
-        self.open(name, progress).await?.run(plan).await
+        self.open_snapshot(name, progress).await?.run(plan).await
     }
 
-    /// Applies a plan of [`plan_secret_restore`](Self::plan_secret_restore).
-    pub async fn restore_secrets(
-        &self,
-        plan: &SecretRestorePlan,
-        progress: &Progress,
-    ) -> Result<()> {
-        self.servers().permit(Operation::RestoreSecrets).await?;
-        self.with_cluster(async |live| secret_restore::apply(plan, live, progress).await).await
-    }
-
-    fn servers(&self) -> &dyn ServerAdmin {
-        match self {
-            Self::Local(local) => local,
-            Self::Kubernetes(at) => &**at,
-        }
-    }
-
-    /// Runs `work` as the cluster's administrator, and revokes the login afterwards.
-    async fn with_cluster<T>(&self, work: impl AsyncFnOnce(&KvClient) -> Result<T>) -> Result<T> {
-        let run = async |client: &Client, login: Login| {
-            let live = KvClient::new(client, &login.token, "the cluster");
-            client.with_token(&login.token).revoke_after(work(&live)).await
-        };
-        match self {
-            Self::Local(local) => {
-                let leader = local.log_in_to_leader().await?;
-                run(&leader.client, leader.login).await
-            }
-            Self::Kubernetes(at) => {
-                kubernetes::login::as_administrator(at.cluster().await?, run).await?
-            }
-        }
+    async fn write_secrets(&self, plan: &SecretRestorePlan, progress: &Progress) -> Result<()> {
+        let write = self.with_kv(async |live| secret_restore::apply(plan, live, progress).await);
+        perform(self, Operation::RestoreSecrets, write).await
     }
 }

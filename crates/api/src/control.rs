@@ -1,6 +1,7 @@
 //! Requests and responses of a local cluster's control socket.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 use vaultyard_plan::repair::RepairStep;
@@ -58,6 +59,7 @@ enum Step {
     TrimLog,
     Wipe,
     HandOver,
+    DeleteCopies,
 }
 
 /// The Vaultyard instance that runs a cluster.
@@ -67,6 +69,9 @@ pub struct Program {
     pub version: String,
     /// The start time. It distinguishes instances even when they share a process ID.
     pub began: String,
+    /// The path of its binary. Earlier versions do not report it.
+    #[serde(default)]
+    pub path: Option<PathBuf>,
 }
 
 /// The endpoint that reports held requests. The query is the time window in milliseconds.

@@ -3,7 +3,8 @@
 use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::json;
-use vaultyard_plan::holds::{ALL_SEALED, Hold, PAUSED, SEALED};
+use vaultyard_model::status::ConditionType;
+use vaultyard_plan::holds::{ALL_SEALED, Hold};
 
 use crate::{Condition, Status};
 
@@ -37,7 +38,7 @@ pub fn decode(text: &str) -> Option<Hold> {
 impl Status {
     /// Returns the `Sealed` condition if the cluster is sealed.
     pub fn seal(&self) -> Option<&Condition> {
-        self.condition(SEALED)
+        self.condition(ConditionType::Sealed)
     }
 
     /// Returns whether every server is known to be sealed.
@@ -47,7 +48,7 @@ impl Status {
 
     /// Returns the `Paused` condition during a pause.
     pub fn pause(&self) -> Option<&Condition> {
-        self.condition(PAUSED)
+        self.condition(ConditionType::Paused)
     }
 }
 

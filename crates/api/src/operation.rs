@@ -1,11 +1,14 @@
 //! One-off operations that the unsealers run for a user. An operation is requested in an annotation of the
 //! `VaultCluster`, and reported in its status.
 
+mod results;
+
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use vaultyard_plan::operation as table;
 
+pub use self::results::{NewShares, Rewrapped, TakenSnapshot};
 use crate::Repair;
 use crate::object::VaultCluster;
 

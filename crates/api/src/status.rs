@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use vaultyard_model::status;
+use vaultyard_model::status::{self, ConditionType};
 use vaultyard_plan::proposal::Expected;
-use vaultyard_plan::quorum::{self, Census, Member, Presence};
+use vaultyard_plan::quorum::{Census, Member, Presence};
 
+use crate::condition::Condition;
 use crate::control::Record;
 use crate::phase::{Phase, Role};
 use crate::snapshots::Listed;
@@ -131,13 +132,13 @@ impl Status {
     }
 
     /// Returns the condition of this type.
-    pub fn condition(&self, kind: &str) -> Option<&Condition> {
+    pub fn condition(&self, kind: ConditionType) -> Option<&Condition> {
         self.conditions.iter().find(|condition| condition.kind == kind)
     }
 
     /// Returns the `Quorum` condition if quorum is lost.
     pub fn lost_quorum(&self) -> Option<&Condition> {
-        self.condition(quorum::CONDITION)
+        self.condition(ConditionType::Quorum)
     }
 
     /// Returns what is known about each server's data.
@@ -152,13 +153,15 @@ impl Status {
 
     /// Returns the `RolledOut` condition if a rollout is in progress.
     pub fn under_way(&self) -> Option<&Condition> {
-        self.condition("RolledOut").filter(|condition| condition.status != "True")
+        self.condition(ConditionType::RolledOut).filter(|condition| condition.status != "True")
     }
 
     /// Returns why a declared plugin has failed permanently.
     pub fn failed_plugin(&self) -> Option<&str> {
-        let found =
-            self.conditions.iter().find(|it| it.kind == "PluginsRunning" && it.reason == "Failed");
+        let found = self
+            .conditions
+            .iter()
+            .find(|it| it.kind == ConditionType::PluginsRunning && it.reason == "Failed");
         found.map(|condition| condition.message.as_str())
     }
 
@@ -171,36 +174,6 @@ impl Status {
     /// Returns whether the rollout is frozen until a user resumes it.
     pub fn is_frozen(&self) -> bool {
         self.under_way().is_some_and(|condition| condition.reason == "Frozen")
-    }
-}
-
-/// A Kubernetes-style condition.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Condition {
-    /// The condition type.
-    #[serde(rename = "type")]
-    pub kind: String,
-    /// `True` or `False`.
-    pub status: String,
-    /// A machine-readable reason.
-    pub reason: String,
-    /// A human-readable message.
-    pub message: String,
-}
-
-impl Condition {
-    /// Returns whether this is a warning that is true, or another condition that is not. `Ready` and `Sealed` are
-    /// excluded, because the reason of the phase has their message.
-    pub fn needs_attention(&self) -> bool {
-        match self.kind.as_str() {
-            "Ready" | "Sealed" => false,
-            "KeyBesideData"
-            | "DriftCorrected"
-            | "KnownVulnerabilities"
-            | "Paused"
-            | "SealUndone" => self.status == "True",
-            _ => self.status != "True",
-        }
     }
 }
 
@@ -258,17 +231,6 @@ impl From<&status::ControllerStatus> for Controller {
             ready: controller.ready,
             last_success: controller.last_success.map(|at| at.to_string()),
             last_error: controller.last_error.clone(),
-        }
-    }
-}
-
-impl From<&status::Condition> for Condition {
-    fn from(condition: &status::Condition) -> Self {
-        Self {
-            kind: condition.kind.to_owned(),
-            status: if condition.holds { "True" } else { "False" }.to_owned(),
-            reason: condition.reason.to_owned(),
-            message: condition.message.clone(),
         }
     }
 }

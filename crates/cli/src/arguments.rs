@@ -235,7 +235,11 @@ operations namespace.")]
     #[command(after_help = "\
 To upgrade Vaultyard itself, replace its binary and then run this command. The servers keep running, and new \
 connections wait until the switch is complete. On Kubernetes, run `up` with the new image instead.")]
-    Restart,
+    Restart {
+        /// Internal: the running `up` asks its successor whether it could start
+        #[arg(long, hide = true)]
+        check: bool,
+    },
     /// Rebuild lost quorum from a surviving server
     Recover(repair::Recover),
     /// Delete the storage of one server, and rebuild it from the leader

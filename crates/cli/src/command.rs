@@ -38,13 +38,12 @@ mod why;
 use std::future::Future;
 use std::process::ExitCode;
 
+use vaultyard_admin::LogRequest;
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::stops::Stops;
 
-use crate::arguments::{
-    Arguments, Certificates, CertificatesCommand, Command, Common, Dns, DnsCommand, Target,
-};
+use crate::arguments::{Arguments, Command, Common, Dns, DnsCommand, Target};
 
 /// Runs the parsed command.
 pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
@@ -87,14 +86,13 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Status(status), _) => wait(status::run(common, &status)),
         (Command::Ui(ui), _) => ui::run(common, &ui),
         (Command::Why { server }, _) => wait(why::run(common, server.as_deref())),
-        (Command::Logs { server, follow, tail, audit: true }, _) => {
-            wait(logs::audit::run(common, server.as_deref(), follow, tail))
-        }
-        (Command::Logs { server, follow, tail, .. }, Local) => {
-            wait(logs::local::run(common, server.as_deref(), follow, tail))
-        }
-        (Command::Logs { server, follow, tail, .. }, Kubernetes) => {
-            wait(logs::kubernetes::run(common, server.as_deref(), follow, tail))
+        (Command::Logs { server, follow, tail, audit }, _) => {
+            let request = LogRequest { server: server.as_deref(), follow, tail };
+            if audit {
+                wait(logs::audit(common, request))
+            } else {
+                wait(logs::run(common, request))
+            }
         }
         (Command::Seal(seal), _) => wait(holds::seal(common, &seal)),
         (Command::Unseal(unseal), _) => wait(holds::unseal(common, &unseal)),
@@ -109,44 +107,21 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Login { print }, _) => wait(login::run(common, print)),
         (Command::Down { all: false }, _) => wait(down::run(common)),
         (Command::Down { all: true }, _) => wait(delivery::down(common)),
-        (Command::Restart, Local) => wait(restart::run(common)),
-        (Command::Restart, Kubernetes) => local_only("restart"),
+        (Command::Restart { check }, Local) => wait(restart::run(common, check)),
+        (Command::Restart { .. }, Kubernetes) => local_only("restart"),
         (Command::Recover(recover), _) => wait(repair::recover(common, &recover)),
         (Command::Replace(replace), _) => wait(repair::replace(common, &replace)),
         (Command::Compact(compact), _) => wait(repair::compact(common, &compact)),
         (Command::Destroy(destroy), _) => wait(destroy::run(common, &destroy)),
-        (Command::Keys(keys), Local) => wait(keys::local::run(common, &keys)),
-        (Command::Keys(keys), Kubernetes) => wait(keys::kubernetes::run(common, &keys)),
+        (Command::Keys(keys), _) => wait(keys::run(common, &keys)),
         (Command::Snapshot(snapshot), _) => wait(snapshot::run(common, &snapshot)),
-        (Command::Certificates(Certificates { command: Some(command), .. }), target) => {
-            match command {
-                CertificatesCommand::Csr(csr) => certificates::csr::run(common, &csr),
-                CertificatesCommand::Renew { timeout } => {
-                    wait(certificates::renew::run(common, timeout))
-                }
-                CertificatesCommand::RotateCa { finish, abort } => {
-                    let goal = certificates::rotation::Goal::from_flags(finish, abort);
-                    match target {
-                        Local => wait(certificates::rotation::local::run(common, goal)),
-                        Kubernetes => wait(certificates::rotation::kubernetes::run(common, goal)),
-                    }
-                }
-            }
-        }
-        (Command::Certificates(Certificates { output, .. }), Local) => {
-            wait(certificates::run(common, &output))
-        }
-        (Command::Certificates(Certificates { output, .. }), Kubernetes) => {
-            wait(certificates::on_kubernetes(common, &output))
-        }
-        (Command::Dns(Dns { command: Some(command), .. }), target) => match (command, target) {
-            (DnsCommand::Plan(plan), _) => dns::zone::show_plan(&plan),
-            (DnsCommand::Ownership(ownership), _) => dns::zone::ownership(&ownership),
-            (DnsCommand::Approve { hash }, Kubernetes) => wait(dns::approve(common, &hash)),
-            (DnsCommand::Approve { .. }, Local) => Err(dns::nothing_waits()),
+        (Command::Certificates(arguments), _) => wait(certificates::run(common, arguments)),
+        (Command::Dns(Dns { command, output }), _) => match command {
+            Some(DnsCommand::Plan(plan)) => dns::zone::show_plan(&plan),
+            Some(DnsCommand::Ownership(ownership)) => dns::zone::ownership(&ownership),
+            Some(DnsCommand::Approve { hash }) => wait(dns::approve(common, &hash)),
+            None => wait(dns::run(common, &output)),
         },
-        (Command::Dns(Dns { output, .. }), Local) => wait(dns::run(common, &output)),
-        (Command::Dns(Dns { output, .. }), Kubernetes) => wait(dns::on_kubernetes(common, &output)),
         (Command::Images(command), target) => wait(images::run(common, command, target)),
         (Command::Plugins(output), _) => wait(plugins::run(common, &output)),
         (Command::Binaries(binaries), Local) => wait(binaries::run(common, &binaries)),
@@ -199,6 +174,17 @@ async fn resumable<T>(
     work: impl AsyncFnOnce(&Progress) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
     with_progress(common, async |progress| interruptible(work(progress)).await).await
+}
+
+/// Like [`resumable`], for work that may start a temporary server on this machine. That handles signals itself.
+async fn with_cleanup<T>(
+    common: &Common,
+    work: impl AsyncFnOnce(&Progress) -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    match common.target {
+        Target::Local => with_progress(common, work).await,
+        Target::Kubernetes => resumable(common, work).await,
+    }
 }
 
 /// Runs work that can be abandoned at any point, until Ctrl-C.

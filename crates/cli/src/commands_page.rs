@@ -131,13 +131,12 @@ fn the_page_of_preconditions_is_fresh() {
         Response::Refuse => "refused",
     };
     let rows = Operation::ALL.iter().map(|operation| {
-        let Preconditions { command, approval, if_sealed, without_keys } =
-            operation.preconditions();
+        let Preconditions { command, approval, responses } = operation.preconditions();
         let approval = match approval {
             Approval::Required => "needs approval".to_owned(),
             Approval::Exempt(reason) => format!("allowed: {reason}"),
         };
-        format!("| `{command}` | {} | {} | {approval} |\n", word(if_sealed), word(without_keys))
+        format!("| `{command}` | {} | {approval} |\n", responses.map(word).join(" | "))
     });
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/preconditions.md");
     let page = std::fs::read_to_string(path).unwrap();

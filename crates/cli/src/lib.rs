@@ -1,7 +1,6 @@
 //! The `vaultyard` command line: argument parsing, wiring and output. It is a library so that it is compiled once for
 //! all the ways in which the binary is linked.
 
-mod advice;
 mod arguments;
 mod command;
 #[cfg(test)]
@@ -14,16 +13,18 @@ mod target;
 
 use std::process::ExitCode;
 
-use vaultyard_runtime::{failure, system};
+use vaultyard_runtime::system;
 
 /// Parses and runs the command line, and converts errors to exit codes.
 pub fn run(version: &'static str) -> ExitCode {
     let _ = system::own_program();
-    failure::advise_by(advice::for_error);
     let arguments = arguments::read(version);
     let same = shell::SameCluster::new(&arguments.common, system::variable);
-    let in_background =
-        matches!(&arguments.command, arguments::Command::Up(up) if up.in_background);
+    let in_background = match &arguments.command {
+        arguments::Command::Up(up) => up.in_background,
+        arguments::Command::Restart { check } => *check,
+        _ => false,
+    };
     match command::run(arguments) {
         Ok(code) => code,
         // The process that started this one reports the failure.

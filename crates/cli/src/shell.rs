@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use vaultyard_model::status::map_commands;
 use vaultyard_runtime::shell::quoted;
 
 use crate::arguments::{Common, PIPELINE, Target};
@@ -77,12 +78,7 @@ impl SameCluster {
 
     /// Adds the options to every `vaultyard` command that appears between backticks in `text`.
     pub(crate) fn in_text(&self, text: &str) -> String {
-        let parts =
-            text.split('`').enumerate().map(|(at, part)| match part.strip_prefix("vaultyard ") {
-                Some(command) if at % 2 == 1 => self.command(command),
-                _ => part.to_owned(),
-            });
-        parts.collect::<Vec<_>>().join("`")
+        map_commands(text, |it| self.command(it))
     }
 }
 

@@ -4,8 +4,7 @@ use vaultyard_admin::images::ImageOptions;
 use vaultyard_admin::kubernetes::Kubernetes;
 use vaultyard_admin::kubernetes::connect::ClusterHandle;
 use vaultyard_admin::local::Local;
-use vaultyard_admin::repair::{self, ServerAdmin};
-use vaultyard_admin::{Caller, ClusterAdmin, DELIVERY_VARIABLE, KubernetesLocation, Location};
+use vaultyard_admin::{Admin, Caller, DELIVERY_VARIABLE, KubernetesLocation, Location};
 use vaultyard_model::Cluster;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::system;
@@ -26,17 +25,12 @@ impl Common {
     }
 
     /// Returns the selected cluster, on either target.
-    pub(crate) fn admin(&self) -> Box<dyn ClusterAdmin> {
+    pub(crate) fn admin(&self) -> Box<dyn Admin> {
         vaultyard_admin::open(&self.location(), caller())
     }
 
-    /// Returns the servers of the selected cluster, on either target.
-    pub(crate) fn server_admin(&self) -> Box<dyn ServerAdmin> {
-        repair::open(&self.location(), caller())
-    }
-
     /// Returns the cluster that a document declares, even if `--namespace` is not given and there are several.
-    pub(crate) fn admin_of(&self, cluster: &Cluster) -> Box<dyn ClusterAdmin> {
+    pub(crate) fn admin_of(&self, cluster: &Cluster) -> Box<dyn Admin> {
         let mut location = self.location();
         if let Location::Kubernetes(at) = &mut location {
             at.namespace = Some(cluster.namespace.to_string());

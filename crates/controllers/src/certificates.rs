@@ -23,7 +23,7 @@ use vaultyard_render::kubernetes::controllers::CERTIFICATES;
 use vaultyard_render::kubernetes::labels::labels;
 use vaultyard_render::kubernetes::pod::PROVIDER_FOLDER;
 use vaultyard_render::kubernetes::server_configuration::FORWARDING_CA;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_runtime::system::{SystemClock, SystemRandom};
 use vaultyard_runtime::{faults, identities};
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -91,7 +91,7 @@ async fn work(context: &Context) -> Result<std::convert::Infallible, Failure> {
                 public.follow(context, &document.cluster, now.as_ref(), opened.instance);
                 (next, opened.refusal)
             }
-            (None, Some(why)) => return Err(failed(ControllerError::DocumentRefused(why.clone()))),
+            (None, Some(why)) => return Err(ControllerError::DocumentRefused(why.clone()).failed()),
             (None, None) => (None, None),
         };
         context.blocking_error.set(refusal);
@@ -333,5 +333,5 @@ async fn write(
 
 fn lost(authority: &Reference, believed: &Reference) -> Failure {
     let (authority, believed) = (authority.clone(), believed.clone());
-    failed(ControllerError::AuthorityLost { authority, believed })
+    ControllerError::AuthorityLost { authority, believed }.failed()
 }

@@ -145,6 +145,9 @@ async fn keep(
     if let Some(seal) = &holds.seal {
         config_map::add(&mut working, &context.names, SEAL_FILE, &encode(seal));
     }
+    let clients_blocked = VaultCluster::new(declared).annotations.clients_blocked;
+    let proxies = working.extract_if(.., |it| clients_blocked && it.kind == "Deployment").collect();
+    working.extend(pause::mark_stopped(at_rest(proxies)));
     let objects = if stopped { pause::mark_stopped(at_rest(working)) } else { working };
     let now = SystemClock.now();
     holds.why_sealed().iter().chain(&holds.why_paused(now)).for_each(|why| warn!("{why}"));
@@ -156,6 +159,7 @@ async fn keep(
         apply::Outcomes { drift: &drift, events: &events, optional: &optional, servers: &servers };
     let beside = status::Beside {
         stopped,
+        clients_blocked,
         holds,
         paused,
         deferred: *deferred,

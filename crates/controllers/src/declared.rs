@@ -7,7 +7,6 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tracing::warn;
 use vaultyard_api as api;
-pub use vaultyard_api::object::annotation::{AUTHORITY, DNS_APPROVED, LEAVES, RESUMED, STOPPED};
 use vaultyard_api::object::annotation::{FORMER, WITHOUT_SNAPSHOT};
 use vaultyard_api::object::{Annotations, VaultCluster};
 use vaultyard_delivery::protection::Protection;
@@ -19,7 +18,7 @@ use vaultyard_plan::holds::Holds;
 use vaultyard_render::kubernetes::pod::DOCUMENT_FILE;
 use vaultyard_render::kubernetes::{Names, Object};
 use vaultyard_runtime::document::{self, Document};
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -27,8 +26,10 @@ use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 
 use super::protection::{self, Allowed};
-use super::{holds, rollback, version_change};
+use super::{holds, rollback, version_change, volumes};
 use crate::error::ControllerError;
+
+pub use vaultyard_api::object::annotation::{AUTHORITY, DNS_APPROVED, LEAVES, RESUMED, STOPPED};
 
 /// The field manager for objects that the user applies.
 pub const MANAGER: &str = "vaultyard";
@@ -181,7 +182,7 @@ impl Followed {
                     approved = approved.and(allowed.by_hand());
                 }
                 let refused = match approved {
-                    Ok(()) => cannot_follow(before, &document, declared),
+                    Ok(()) => cannot_follow(api, before, &document, declared).await,
                     Err(failure) => Some(failure.message().to_owned()),
                 };
                 let is_new = before.is_some_and(|before| before.cluster != document.cluster);
@@ -200,12 +201,15 @@ impl Followed {
 }
 
 /// Returns why the cluster cannot change from the accepted document to this one.
-fn cannot_follow(
+async fn cannot_follow(
+    api: &Api,
     followed: Option<&Document>,
     document: &Document,
     object: Option<&Value>,
 ) -> Option<String> {
-    let faults = unfollowed(&followed?.cluster, &document.cluster, object);
+    let accepted = &followed?.cluster;
+    let granted = volumes::as_granted(api, accepted, &document.cluster).await;
+    let faults = unfollowed(granted.as_ref().unwrap_or(accepted), &document.cluster, object);
     let faults: Vec<_> = faults.iter().map(ToString::to_string).collect();
     (!faults.is_empty()).then(|| faults.join("; "))
 }
@@ -241,7 +245,7 @@ pub(crate) type Changes = Pin<Box<dyn Stream<Item = Result<Option<Value>, ApiErr
 /// Other status changes are frequent and do not restart the reconcile loop.
 pub async fn next(changes: &mut Changes, before: Option<&Value>) -> Result<Option<Value>, Failure> {
     loop {
-        let ended = || failed(ControllerError::TaskEnded("the VaultCluster watch"));
+        let ended = || ControllerError::TaskEnded("the VaultCluster watch").failed();
         let now = changes.next().await.ok_or_else(ended)?.map_err(failed)?;
         if before.zip(now.as_ref()).is_none_or(|(before, now)| inputs(before) != inputs(now)) {
             return Ok(now);

@@ -1,5 +1,7 @@
 //! Controller errors.
 
+mod advice;
+
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;

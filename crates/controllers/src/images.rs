@@ -13,7 +13,7 @@ use vaultyard_api::report::ReconcilerReports;
 use vaultyard_engine::reconcile_loop::Running;
 use vaultyard_plan::reconcilers::IMAGE_POLICY;
 use vaultyard_render::kubernetes::controllers::IMAGES;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
 
@@ -33,7 +33,7 @@ pub async fn run() -> Result<(), Failure> {
 }
 
 async fn work(context: &Context) -> Result<Infallible, Failure> {
-    let ended = |what| failed(ControllerError::TaskEnded(what));
+    let ended = |what| ControllerError::TaskEnded(what).failed();
     let own = pod::variable("VAULTYARD_IMAGE")?;
     let object = ClusterObject::new(context.api.clone(), &context.names);
     let (mut changes, mut followed) = (Box::pin(object.watch()), Followed::default());

@@ -16,7 +16,7 @@ use vaultyard_model::access::Identity;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::{ClusterName, ServerName};
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_runtime::reconcilers::snapshot_schedule::Taking;
 use vaultyard_runtime::snapshots::{self, Leader, Moment, named};
 use vaultyard_snapshots::file::Unlocked;
@@ -77,7 +77,7 @@ impl LeaderAccess {
         let led = observed.wait_for(|seen| seen.as_ref().is_some_and(|it| it.leader().is_some()));
         timeout(ELECTION, led).await.ok();
         let leader = self.leader().and_then(|leader| self.administrators.get_key_value(&leader));
-        let (server, client) = leader.ok_or_else(|| failed(ControllerError::NobodyLeads))?;
+        let (server, client) = leader.ok_or_else(|| ControllerError::NobodyLeads.failed())?;
         let login = client.log_in(Identity::Administrator.as_str(), LOGIN).await;
         Ok(AtLeader { server: server.clone(), client, login: login.map_err(failed)? })
     }

@@ -23,7 +23,7 @@ use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler, Waiting};
 use vaultyard_model::port::server::Operator;
 use vaultyard_model::{ServerName, chain};
 use vaultyard_render::kubernetes::Names;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::{identities, system};
 use vaultyard_target_kubernetes::pod::{Paths, watch_server};
 
@@ -74,7 +74,7 @@ pub async fn leave(pod: &ServerPod, role: Role, listener: TcpListener) -> Failur
     };
     tokio::select! {
         failure = leaves => failure,
-        () = answers => failed(ControllerError::TaskEnded("the unsealer API")),
+        () = answers => ControllerError::TaskEnded("the unsealer API").failed(),
     }
 }
 

@@ -13,7 +13,9 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 use vaultyard_api::Listed;
-use vaultyard_api::operation::{Operation, Phase, Progress, Work, written};
+use vaultyard_api::operation::{
+    NewShares, Operation, Phase, Progress, Rewrapped, TakenSnapshot, Work, written,
+};
 use vaultyard_engine::watcher::Looks;
 use vaultyard_keys::envelope::Header as Keys;
 use vaultyard_keys::generate_root::record::RootRecord;
@@ -23,7 +25,7 @@ use vaultyard_model::Secret;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler};
 use vaultyard_plan::operation::Approval;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_runtime::faults;
 use vaultyard_runtime::restore_test::{self, AdminLogin};
 use vaultyard_runtime::snapshots::{Leader, Moment, found, listed, named, put_in_place};
@@ -214,11 +216,11 @@ impl OperationReconciler {
 
     async fn take(&self, now: Timestamp) -> Result<Value, Failure> {
         let taken = self.leader_access.take_snapshot(Moment::asked(now)).await?;
-        let place = match self.leader_access.repository() {
+        let location = match self.leader_access.repository() {
             repository if repository.is_elsewhere() => repository.describe(),
             _ => format!("the volume of {}", self.leader_access.server),
         };
-        Ok(json!({"name": taken.name.to_string(), "index": taken.meta.index, "place": place}))
+        Ok(json!(TakenSnapshot { name: taken.name.to_string(), index: taken.meta.index, location }))
     }
 
     async fn verify(&self, name: &str) -> Result<Value, Failure> {
@@ -263,14 +265,14 @@ impl OperationReconciler {
                 Ok(leader) => break leader,
                 Err(failure) if Instant::now() > until => {
                     let kind = failure.kind();
-                    return Err(Failure::new(kind, ControllerError::SharesNotKept(failure)));
+                    return Err(ControllerError::SharesNotKept(failure).into_failure(kind));
                 }
                 Err(_) => sleep(POLL_INTERVAL).await,
             }
         };
         let ports = self.ports(client, &login.token);
         let kept = ports.leader.revoke_after(reinstate(&ports, ring, rekey, now)).await;
-        kept.map(drop).map_err(|error| failed(RuntimeError::SharesNotKept(error)))
+        kept.map(drop).map_err(|error| RuntimeError::SharesNotKept(error).failed())
     }
 
     async fn delete(&self, name: &str) -> Result<Value, Failure> {
@@ -285,7 +287,7 @@ impl OperationReconciler {
         let ports = self.ports(client, &login.token);
         let made = ports.leader.revoke_after(rekey(&ports, wanted, now)).await;
         let Keys { shares, threshold, recovery, .. } = made.map_err(failed)?;
-        Ok(json!({"shares": shares, "threshold": threshold, "recovery": recovery}))
+        Ok(json!(NewShares { shares, threshold, recovery }))
     }
 
     async fn rewrap(&self, now: Timestamp) -> Result<Value, Failure> {
@@ -293,7 +295,8 @@ impl OperationReconciler {
         let ports = self.ports(client, &login.token);
         let kept = ports.leader.revoke_after(rewrap(&ports, now)).await;
         kept.map_err(failed)?;
-        Ok(json!({"by": self.restore_tests.stage.cluster.keys.encryption.to_string()}))
+        let encryption = self.restore_tests.stage.cluster.keys.encryption.to_string();
+        Ok(json!(Rewrapped { encryption }))
     }
 
     fn ports<'a>(&'a self, leader: &'a Client, token: &'a Secret) -> Ports<'a> {

@@ -10,7 +10,7 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::server_configuration::{paths, server_configuration};
 use vaultyard_render::server_configuration::Owner;
 use vaultyard_runtime::document::{self, Document};
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::reconcilers::access;
 use vaultyard_runtime::system;
 
@@ -30,7 +30,7 @@ pub fn name() -> Result<String, Failure> {
 
 /// Returns an environment variable that the manifests set.
 pub fn variable(name: &str) -> Result<String, Failure> {
-    let missing = || bad_input(ControllerError::NoVariable(name.to_owned()));
+    let missing = || ControllerError::NoVariable(name.to_owned()).bad_input();
     system::variable(name).ok_or_else(missing)
 }
 
@@ -78,7 +78,7 @@ impl ServerPod {
         let name = name()?;
         let stranger = || {
             let (pod, cluster) = (name.clone(), cluster.name.clone());
-            bad_input(ControllerError::Stranger { pod, cluster })
+            ControllerError::Stranger { pod, cluster }.bad_input()
         };
         let server = cluster.name.server_named(&name).ok_or_else(stranger)?;
         let names = Names::for_cluster(&cluster);

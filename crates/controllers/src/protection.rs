@@ -7,7 +7,6 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 use vaultyard_api::object::VaultCluster;
-pub use vaultyard_api::object::annotation::PERMIT;
 use vaultyard_delivery::protection::{Permit, Permitted, Protection};
 use vaultyard_delivery::release::settings_digest;
 use vaultyard_durable as durable;
@@ -16,9 +15,11 @@ use vaultyard_model::Cluster;
 use vaultyard_render::kubernetes::config_map::{self, PROTECTION_FILE};
 use vaultyard_render::kubernetes::pod::DOCUMENT_FOLDER;
 use vaultyard_render::kubernetes::{Names, Object, Release};
-use vaultyard_runtime::failure::{Failure, cannot, failed, refused};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, Reference};
+
+pub use vaultyard_api::object::annotation::PERMIT;
 
 /// A change to a protected environment was not approved.
 #[derive(Debug, thiserror::Error)]
@@ -28,6 +29,15 @@ pub struct NotApproved {
     pub environment: String,
     pipeline: String,
     why: String,
+}
+
+impl Advice for NotApproved {
+    fn advice(&self) -> Option<String> {
+        Some(format!(
+            "run `vaultyard deliver` to deploy a release, or `vaultyard maintenance {}` to allow manual changes",
+            self.environment
+        ))
+    }
 }
 
 /// Reads a cluster's accepted protection, or `None` if it is not protected.
@@ -126,7 +136,7 @@ impl Allowed {
         match self.protection.clone().filter(|_| !self.is_in_maintenance) {
             None => Ok(()),
             Some(Protection { pipeline, environment, .. }) => {
-                Err(refused(NotApproved { environment, pipeline, why: why.to_owned() }))
+                Err(NotApproved { environment, pipeline, why: why.to_owned() }.refused())
             }
         }
     }

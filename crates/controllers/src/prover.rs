@@ -19,7 +19,7 @@ use vaultyard_durable::absent;
 use vaultyard_model::chain;
 use vaultyard_model::duration::Short;
 use vaultyard_render::server_log::reason_of_end;
-use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot};
 use vaultyard_runtime::isolation::{NetworkIsolation, names_a_proxy};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system;
@@ -48,7 +48,7 @@ pub async fn run() -> Result<(), Failure> {
         spawner: system::spawner().map_err(cannot("start", "a thread"))?,
     };
     tokio::select! {
-        () = prover.work() => Err(failed(ControllerError::TaskEnded("the prover"))),
+        () = prover.work() => Err(ControllerError::TaskEnded("the prover").failed()),
         _ = stops.next() => Ok(()),
     }
 }

@@ -17,7 +17,7 @@ use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::deployment::{LINGER_SECONDS, shows_public_certificate};
 use vaultyard_render::kubernetes::server_configuration::CERTIFICATE_HEADER;
 use vaultyard_runtime::expiry::{Expiries, Expiry, Replacement};
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_runtime::proxy::{self, Parts};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::{metrics, system};
@@ -128,7 +128,7 @@ pub async fn run() -> Result<(), Failure> {
         () = answers => {}
         () = follow([served, client, forwarding], public, (roots, &trusted), &expiries) => {}
         () = answer_authorities(&running.handle, folder.join(ACCOUNT)) => {}
-        _ = alive.changed() => return Err(failed(ControllerError::TaskEnded("the proxy"))),
+        _ = alive.changed() => return Err(ControllerError::TaskEnded("the proxy").failed()),
         _ = stops.next() => {}
     }
     running.stop(ending).await;

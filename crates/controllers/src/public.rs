@@ -15,9 +15,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use by_proxies::ByProxies;
+use expiry::PublicInventory;
 use futures_util::future::select_all;
 use jiff::Timestamp;
+use load_balancer::LoadBalancer;
+use reachability::Reachability;
 use serde_json::Value;
+use store::{ExistingSecret, KubernetesStore};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use vaultyard_api::Record;
@@ -31,7 +36,7 @@ use vaultyard_model::port::reconciler::{Report, Waiting};
 use vaultyard_plan::reconcilers::{self, Row};
 use vaultyard_render::kubernetes::pod::PROVIDER_FOLDER;
 use vaultyard_runtime::expiry::ExpiryCheck;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::reconcilers::names::Desired;
 use vaultyard_runtime::reconcilers::public_endpoint::EndpointPorts;
 use vaultyard_runtime::system::SystemClock;
@@ -44,11 +49,6 @@ use super::leader_election::Context;
 use crate::certificates::MANAGER;
 use crate::error::ControllerError;
 use crate::trust;
-use by_proxies::ByProxies;
-use expiry::PublicInventory;
-use load_balancer::LoadBalancer;
-use reachability::Reachability;
-use store::{ExistingSecret, KubernetesStore};
 
 /// The poll interval for the provider files, which kubelet updates within two minutes.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -185,10 +185,11 @@ fn all_provided(context: &Context, cluster: &Cluster) -> Result<(), Failure> {
     let files = cluster.provider_files();
     let Some(missing) = files.iter().find(|file| !file.exists()) else { return Ok(()) };
     let (names, entry) = (&context.names, missing.file_name().unwrap_or_default());
-    Err(failed(ControllerError::NoProviderFile {
+    Err(ControllerError::NoProviderFile {
         secret: Reference::within(SECRET, names.operations(), &names.provider_files()),
         entry: entry.to_string_lossy().into_owned(),
-    }))
+    }
+    .failed())
 }
 
 fn contents(cluster: &Cluster) -> Vec<Option<Zeroizing<Vec<u8>>>> {

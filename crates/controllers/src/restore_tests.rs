@@ -9,7 +9,7 @@ use vaultyard_api::{Restored, VerifiedSnapshot};
 use vaultyard_model::Version;
 use vaultyard_model::observed::ServerSeen;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_runtime::failure::{Failure, failed, refused};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_runtime::reconcilers::restore_schedule::Restoring;
 use vaultyard_runtime::restore_test;
 use vaultyard_runtime::snapshots::found;
@@ -53,7 +53,7 @@ impl RestoreTests {
         let own = seen.as_ref().and_then(|seen| seen.servers.get(&self.leader_access.server));
         let here = own
             .and_then(ServerSeen::version)
-            .ok_or_else(|| failed(ControllerError::NoServerHere))?;
+            .ok_or_else(|| ControllerError::NoServerHere.failed())?;
         refuse_older(here, snapshot)?;
         Ok(here.to_string())
     }
@@ -63,7 +63,7 @@ impl RestoreTests {
 pub(crate) fn refuse_older(here: &Version, snapshot: &str) -> Result<(), Failure> {
     if Version::new(snapshot).is_ok_and(|snapshot| *here < snapshot) {
         let (snapshot, here) = (snapshot.to_string(), here.clone());
-        return Err(refused(ControllerError::OlderProgram { snapshot, here }));
+        return Err(ControllerError::OlderProgram { snapshot, here }.refused());
     }
     Ok(())
 }

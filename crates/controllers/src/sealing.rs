@@ -16,7 +16,7 @@ use tracing::{info, warn};
 use vaultyard_plan::holds::Holds;
 use vaultyard_render::kubernetes::config_map::SEAL_FILE;
 use vaultyard_render::kubernetes::pod::DOCUMENT_FOLDER;
-use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_runtime::{metrics, system};
 use vaultyard_target_kubernetes::Api;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -96,7 +96,7 @@ pub(crate) async fn stay_sealed(
         lifted = lifted => lifted.is_ok(),
     };
     if !is_lifted {
-        return Err(failed(ControllerError::TaskEnded("the sealed unsealer")));
+        return Err(ControllerError::TaskEnded("the sealed unsealer").failed());
     }
     // The certificate may have been renewed meanwhile. The restarted unsealer retries this.
     if let Err(error) = files::deliver_certificates(&paths, &pod.server) {

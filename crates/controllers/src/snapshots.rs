@@ -12,7 +12,7 @@ use tracing::{info, warn};
 use vaultyard_api::object::VaultCluster;
 use vaultyard_api::report::AskedSnapshot;
 use vaultyard_model::port::reconciler::{ReconcileOutcome, Reconciler};
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::reconcilers::snapshot_schedule::round_of;
 use vaultyard_runtime::snapshots::Moment;
 
@@ -85,7 +85,7 @@ impl SnapshotReconciler {
         let own = self.leader_access.server.as_str();
         let (server, name) = bound.split_once('/').unwrap_or((own, bound));
         if server != own && !self.leader_access.repository().is_elsewhere() {
-            return Err(failed(ControllerError::SnapshotElsewhere(server.to_owned())));
+            return Err(ControllerError::SnapshotElsewhere(server.to_owned()).failed());
         }
         let intact = self.leader_access.intact_snapshot(name).await?;
         Ok((name.to_owned(), intact.verified.header.taken))

@@ -20,7 +20,7 @@ use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::health_issue::LEAST_FREE_BYTES;
 use vaultyard_render::kubernetes::server_configuration::throw_away;
 use vaultyard_render::server_configuration::Paths as Places;
-use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::isolation::NetworkIsolation;
 use vaultyard_runtime::progress::Progress;
@@ -115,7 +115,7 @@ impl ThrowAwayServer {
         let done = tokio::select! {
             done = work(&asked) => done,
             why = self.ended() => {
-                Err(failed(ControllerError::NoThrowAwayServer(why)))
+                Err(ControllerError::NoThrowAwayServer(why).failed())
             }
         };
         let cleared = clear(&self.paths);
@@ -132,7 +132,7 @@ impl ThrowAwayServer {
             match try_lock(&self.paths).map_err(cannot("lock", self.paths.throw_away_lock()))? {
                 Some(lock) => return Ok(lock),
                 None if began.elapsed() < self.lock_timeout => sleep(POLL_INTERVAL).await,
-                None => return Err(failed(ControllerError::ThrowAwayServerInUse)),
+                None => return Err(ControllerError::ThrowAwayServerInUse.failed()),
             }
         }
     }
@@ -145,7 +145,7 @@ impl ThrowAwayServer {
         if free >= needed {
             return Ok(());
         }
-        Err(failed(ControllerError::NoRoom { free: free >> 20, needed: needed >> 20 }))
+        Err(ControllerError::NoRoom { free: free >> 20, needed: needed >> 20 }.failed())
     }
 
     /// Waits until the prover reports that the server is not running, and returns the reason.
@@ -164,7 +164,7 @@ impl ThrowAwayServer {
         let began = Instant::now();
         while self.paths.throw_away_folder().exists() {
             if began.elapsed() > GONE {
-                return Err(failed(ControllerError::ThrowAwayServerStays(GONE)));
+                return Err(ControllerError::ThrowAwayServerStays(GONE).failed());
             }
             sleep(POLL_INTERVAL).await;
         }

@@ -5,7 +5,7 @@ use vaultyard_model::Cluster;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::config_map::{TRUST_KEY, trust};
 use vaultyard_render::kubernetes::optional::openshift;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_target_kubernetes::apply::{Options, Owner};
 use vaultyard_target_kubernetes::kind::CONFIG_MAP;
 use vaultyard_target_kubernetes::{Api, Reference};
@@ -50,6 +50,6 @@ pub async fn find(api: &Api, names: &Names) -> Result<Option<String>, Failure> {
 
 /// Returns the root as PEM, or fails if it has not been published.
 pub async fn read(api: &Api, names: &Names) -> Result<String, Failure> {
-    let absent = || failed(ControllerError::NoTrust(object(names)));
+    let absent = || ControllerError::NoTrust(object(names)).failed();
     find(api, names).await?.ok_or_else(absent)
 }

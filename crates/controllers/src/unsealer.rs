@@ -36,7 +36,7 @@ use vaultyard_plan::history::History;
 use vaultyard_plan::holds::Holds;
 use vaultyard_plan::reconcilers;
 use vaultyard_runtime::expiry::ExpiryCheck;
-use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::key_store::verifier::KeyVerifier;
 use vaultyard_runtime::ownership::Stores;
@@ -144,7 +144,7 @@ pub async fn run() -> Result<(), Failure> {
             Some(_) = running.tasks.join_next() => "a reconciler",
             Some(_) = loops.join_next() => "a background task",
         };
-        Err(failed(ControllerError::Fault(ended)))
+        Err(ControllerError::Fault(ended).failed())
     };
     let (stopped, why) = tokio::select! {
         failure = work => return failure,
@@ -209,7 +209,7 @@ impl PodPorts {
         };
         let read = |path: std::path::PathBuf| {
             let text = std::fs::read_to_string(&path);
-            text.map_err(|error| failed(ControllerError::Unreadable { file: path, error }))
+            text.map_err(|error| ControllerError::Unreadable { file: path, error }.failed())
         };
         let root = read(paths.certificates().join("ca.crt"))?;
         let client_authorities = read(paths.identities().join("clients.crt"))?;
@@ -267,7 +267,7 @@ impl PodPorts {
         let sites = sites::for_cluster(&pod.cluster)?;
         let new_session = || Arc::new(identities::session(&pod.cluster, &sites, clients.clone()));
         let session = new_session();
-        let missing = || failed(ControllerError::NoClient(pod.server.clone()));
+        let missing = || ControllerError::NoClient(pod.server.clone()).failed();
         let client = clients.get(&pod.server).ok_or_else(missing)?;
         let administrator = self.administrators.get(&pod.server).cloned().ok_or_else(missing)?;
         let inner_tls =

@@ -1,12 +1,14 @@
 //! Expands volumes. A StatefulSet's `volumeClaimTemplates` are immutable, so the PersistentVolumeClaims are resized
 //! first, and then the StatefulSet is recreated without restarting its pods.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use tokio::time::sleep;
 use vaultyard_manifest::bytes;
-use vaultyard_model::ServerName;
+use vaultyard_model::status::{Condition, ConditionType, Remedy};
+use vaultyard_model::{Cluster, ServerName};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::labels::Component;
 use vaultyard_render::kubernetes::server_pod::DATA;
@@ -40,7 +42,14 @@ pub(super) async fn make_way(
         match api.change(&claim, manager, &larger).await {
             // The cluster has never had a server with this ordinal.
             Err(error) if error.is_not_found() => {}
-            changed => drop(changed?),
+            Err(error) => {
+                // A claim can keep a larger size from an expansion that failed for the others.
+                let claim = api.get(&claim).await?.unwrap_or_default();
+                if to_bytes(requested(&claim)) < to_bytes(size(wanted)) {
+                    return Err(error);
+                }
+            }
+            Ok(_) => {}
         }
     }
     let uid = &existing["metadata"]["uid"];
@@ -52,34 +61,78 @@ pub(super) async fn make_way(
 }
 
 /// Describes a server volume that has not reached its requested size, if any.
-pub async fn pending(api: &Api, names: &Names) -> Result<Option<String>, ApiError> {
+pub async fn pending(api: &Api, cluster: &Cluster) -> Result<Option<String>, ApiError> {
+    let names = &Names::for_cluster(cluster);
+    let is_small = |it: &&Value| {
+        to_bytes(&it["status"]["capacity"]["storage"]) < Some(cluster.servers.volume_bytes)
+    };
     for pod in pods_of(api, names, names.namespace(), Component::Server).await? {
-        let claim = format!("{DATA}-{}", name(&pod));
-        let claim = Reference::within(VOLUME_CLAIM, names.namespace(), &claim);
+        let claim = claim(names, &name(&pod));
         let seen = match api.get(&claim).await {
             // Skip the check if the user may not read claims.
             Err(ApiError { reason: Reason::Forbidden { .. }, .. }) => return Ok(None),
             seen => seen?,
         };
-        if let Some(why) = seen.as_ref().and_then(behind) {
+        if let Some(why) = seen.as_ref().filter(is_small).and_then(behind) {
             return Ok(Some(format!("{claim} {why}")));
         }
     }
     Ok(None)
 }
 
-/// Describes a server's claim if it was deleted, and exists only as long as the pod does.
-pub(crate) async fn terminating(
+/// Returns a server's PersistentVolumeClaim.
+pub fn claim(names: &Names, server: &str) -> Reference {
+    Reference::within(VOLUME_CLAIM, names.namespace(), &format!("{DATA}-{server}"))
+}
+
+/// Returns whether a claim was deleted, and exists only as long as its pod does.
+pub(crate) fn is_terminating(claim: &Value) -> bool {
+    claim["metadata"]["deletionTimestamp"].is_string()
+}
+
+/// Describes a terminating claim.
+pub(crate) fn describe_terminating(server: &ServerName) -> String {
+    format!(
+        "the PersistentVolumeClaim {DATA}-{server} is terminating, so its data and snapshots would be deleted with the \
+         pod; if other servers have the data, run `vaultyard replace {server}`, and otherwise first back it up"
+    )
+}
+
+/// Returns the condition that is present while a claim is terminating.
+pub(crate) fn condition(terminating: &BTreeSet<ServerName>, servers: usize) -> Option<Condition> {
+    let remedy = Some(Remedy::Replace(terminating.first()?.clone())).filter(|_| servers > 2);
+    let message = Vec::from_iter(terminating.iter().map(describe_terminating)).join("; ");
+    Some(
+        Condition::new(ConditionType::VolumesIntact, false, "Terminating", message)
+            .with_remedy(remedy),
+    )
+}
+
+/// Returns `accepted` with the size that all its volumes have really been granted, if `desired` asks for another one.
+pub async fn as_granted(
     api: &Api,
-    names: &Names,
-    server: &ServerName,
-) -> Result<Option<String>, ApiError> {
-    let claim = Reference::within(VOLUME_CLAIM, names.namespace(), &format!("{DATA}-{server}"));
-    let object = api.get(&claim).await?.unwrap_or_default();
-    Ok(object["metadata"]["deletionTimestamp"].is_string().then(|| format!(
-        "{claim} is terminating, so its data and snapshots would be deleted with the pod; \
-         if other servers have the data, run `vaultyard replace {server}`, and otherwise first back it up"
-    )))
+    accepted: &Cluster,
+    desired: &Cluster,
+) -> Result<Cluster, ApiError> {
+    let (names, mut granted) = (Names::for_cluster(accepted), accepted.clone());
+    if accepted.servers.volume_bytes == desired.servers.volume_bytes {
+        return Ok(granted);
+    }
+    for server in accepted.wanted() {
+        let claim = api.get(&claim(&names, server.as_str())).await?.unwrap_or_default();
+        let sizes = [requested(&claim), &claim["status"]["capacity"]["storage"]].map(to_bytes);
+        granted.servers.volume_bytes =
+            sizes.into_iter().flatten().fold(granted.servers.volume_bytes, u64::min);
+    }
+    Ok(granted)
+}
+
+fn requested(claim: &Value) -> &Value {
+    &claim["spec"]["resources"]["requests"]["storage"]
+}
+
+fn to_bytes(quantity: &Value) -> Option<u64> {
+    bytes(quantity.as_str()?)
 }
 
 /// Returns why a claim's volume is still smaller than requested.

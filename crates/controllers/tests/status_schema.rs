@@ -42,7 +42,10 @@ fn full_status() -> ClusterStatus {
         }),
         why: vec![text()],
     };
-    let condition = Condition { kind: text(), status: text(), reason: text(), message: text() };
+    let remedy =
+        Some(vaultyard_api::SuggestedRemedy { action: text(), text: text(), command: text() });
+    let condition =
+        Condition { kind: text(), status: text(), reason: text(), message: text(), remedy };
     let answer = Answered { server: text(), values: vec![text()], error: Some(text()) };
     let published = Published { owner: Some(text()), servers: vec![answer], error: Some(text()) };
     ClusterStatus {

@@ -31,13 +31,12 @@ use vaultyard_model::port::host::Host;
 use vaultyard_model::status::Phase;
 use vaultyard_model::{ServerName, chain};
 use vaultyard_plan::history::History;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_runtime::metrics::Conditions;
 use vaultyard_runtime::proxy::RunningProxy;
 
 use self::channels::{Channels, DesiredServers};
 use self::cluster_reconcilers::ClusterReconcilers;
-pub use self::ending::{exec_new_binary, stop};
 use self::listeners::Listeners;
 use self::scrapes::Scrapes;
 use self::target_ports::TargetPorts;
@@ -51,6 +50,8 @@ use crate::members::Members;
 use crate::renewal::RenewalRequests;
 use crate::server_repair::Repairer;
 use crate::{control, holds};
+
+pub use self::ending::{exec_new_binary, stop};
 
 /// The timeout for a reconciler to finish its current round. Initialising takes up to 9 s.
 const LAST_ROUND: Duration = Duration::from_secs(30);
@@ -103,10 +104,11 @@ impl Tasks {
     /// Waits until a task exits unexpectedly. That is a bug, and leaves the cluster unmanaged.
     async fn first_end(&mut self) -> Failure {
         let ended = |what: &str, how: Result<(), JoinError>| {
-            failed(match how {
+            let error = match how {
                 Ok(()) => DaemonError::TaskEnded(what.to_owned()),
                 Err(why) => DaemonError::TaskFailed(what.to_owned(), why),
-            })
+            };
+            error.failed()
         };
         tokio::select! {
             Some(how) = self.server_reconcilers.join_next() => ended("a reconciler", how),
@@ -141,17 +143,18 @@ async fn end_of(reconcilers: &mut JoinSet<()>) {
 pub async fn assemble(mut prepared: Prepared, control: UnixListener) -> Result<Assembly, Failure> {
     let handover = std::mem::take(&mut prepared.handover);
     let target_ports = TargetPorts::lay(prepared).await?;
-    target_ports
-        .launcher
-        .inherit(handover.processes(target_ports.cluster(), target_ports.paths())?);
-    let sockets = Sockets::open(handover, target_ports.layout())?;
-    let listeners = Listeners::open(&target_ports, &sockets).await?;
+    let sockets = Sockets::open(handover.try_clone()?, target_ports.layout())?;
     let channels = Channels::new(
         target_ports.cluster().clone(),
         replica_count(target_ports.layout()),
         holds::read(target_ports.paths())?,
         RenewalRequests::open(target_ports.paths())?,
     );
+    let listeners = Listeners::open(&target_ports, &sockets).await?;
+    // Not earlier: a failure must leave the inherited servers alone.
+    target_ports
+        .launcher
+        .inherit(handover.processes(target_ports.cluster(), target_ports.paths())?);
     let (change, changes) = mpsc::channel(1);
     let changer = Changer {
         known: target_ports.prepared.known(),

@@ -10,7 +10,7 @@ use vaultyard_model::port::rollout::Stale;
 use vaultyard_model::{Cluster, Layout, ServerName, Version};
 use vaultyard_plan::change::{self, Violation};
 use vaultyard_plan::versions::{self, UpgradePath};
-use vaultyard_runtime::failure::{Failure, bad_input, failed, refused};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, failed};
 use vaultyard_target_local::release::Record;
 use vaultyard_target_local::{LocalLauncher, StateDirectory, addresses};
 
@@ -91,7 +91,7 @@ impl Changer {
             Program::Fetch => {
                 let servers = &new.cluster.servers;
                 let (software, version) = (servers.software, servers.version.clone());
-                return Err(failed(DaemonError::NotFetched { software, version }));
+                return Err(DaemonError::NotFetched { software, version }.failed());
             }
         };
         // Fail now, before anything changes, if the release records cannot be read.
@@ -133,7 +133,7 @@ pub fn refuse(known: &LocalState, new: &Cluster) -> Result<UpgradePath, Failure>
     let old = &known.document.cluster;
     let upgrade_path = refuse_at_rest(&known.state, old, new, Vec::new())?;
     if change::beyond_servers(old, new) {
-        return Err(bad_input(DaemonError::BeyondServers));
+        return Err(DaemonError::BeyondServers.bad_input());
     }
     Ok(upgrade_path)
 }
@@ -165,7 +165,7 @@ pub(crate) fn refuse_documents(
     faults.splice(0..0, change::refuse(old, new).into_iter().filter(|it| !it.is_refused_upgrade()));
     if !faults.is_empty() {
         let lines: Vec<String> = faults.iter().map(ToString::to_string).collect();
-        return Err(bad_input(DaemonError::NotFollowed(lines.join("\n       "))));
+        return Err(DaemonError::NotFollowed(lines.join("\n       ")).bad_input());
     }
     Ok(())
 }
@@ -182,7 +182,7 @@ fn upgrade_path(
         return Ok(UpgradePath::BothWays);
     }
     let Some(running) = running else {
-        return Err(bad_input(DaemonError::UnknownVersions(old.servers.version.clone())));
+        return Err(DaemonError::UnknownVersions(old.servers.version.clone()).bad_input());
     };
     let change = state.version_change().map_err(bad_input)?;
     // The new version has not been leader yet, so the old one can still read all data.
@@ -198,7 +198,7 @@ fn upgrade_path(
             Ok(UpgradePath::OneWay) => all = UpgradePath::OneWay,
             Err(why) => {
                 let wanted = wanted.clone();
-                return Err(refused(DaemonError::VersionRefused { wanted, refused: why }));
+                return Err(DaemonError::VersionRefused { wanted, refused: why }.refused());
             }
         }
     }

@@ -1,5 +1,7 @@
 //! Errors of a local cluster.
 
+mod advice;
+
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;

@@ -42,6 +42,24 @@ impl HandoverState {
         Ok(Self { tcp, udp, servers })
     }
 
+    /// Duplicates the state, so that a failed start can be retried.
+    pub fn try_clone(&self) -> Result<Self, Failure> {
+        let failure = || cannot("duplicate", "the listening sockets");
+        let tcp = self
+            .tcp
+            .iter()
+            .map(TcpListener::try_clone)
+            .collect::<io::Result<_>>()
+            .map_err(failure())?;
+        let udp = self
+            .udp
+            .iter()
+            .map(UdpSocket::try_clone)
+            .collect::<io::Result<_>>()
+            .map_err(failure())?;
+        Ok(Self { tcp, udp, servers: self.servers.clone() })
+    }
+
     /// Returns whether any servers were inherited. They match the last applied document.
     pub fn has_servers(&self) -> bool {
         !self.servers.is_empty()

@@ -12,7 +12,7 @@ use vaultyard_keys::{copy, envelope, rekey};
 use vaultyard_model::cluster::Store;
 use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::{Cluster, ClusterName};
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, cannot, failed};
 use vaultyard_runtime::faults;
 use vaultyard_runtime::key_store::{self, Missing, Own};
 use vaultyard_runtime::ownership::{Role, Stores};
@@ -85,7 +85,7 @@ pub(crate) async fn refuse_unopened(state: &StateDirectory, new: &Cluster) -> Re
     match stored::load(&new.name, &*key_storage.store, &*key_storage.encryption).await {
         Ok(_) => Ok(()),
         Err(LoadError::NoKeys { .. }) if copied => Ok(()),
-        Err(error) => Err(bad_input(DaemonError::KeysDoNotOpen(error))),
+        Err(error) => Err(DaemonError::KeysDoNotOpen(error).bad_input()),
     }
 }
 
@@ -101,7 +101,7 @@ async fn is_copied(
         Ok(None) => Ok(true),
         Ok(Some(name)) => {
             let (new, name, before) = (new.describe(), name.to_string(), before.describe());
-            Err(bad_input(DaemonError::KeysNotCopied { new, name, before }))
+            Err(DaemonError::KeysNotCopied { new, name, before }.bad_input())
         }
         Err(_) => Ok(false),
     }

@@ -28,6 +28,7 @@ pub mod recovery;
 pub mod removed;
 mod renewal;
 pub mod repair;
+pub mod restart;
 pub mod restore_test;
 pub mod rollout;
 pub mod rotation;

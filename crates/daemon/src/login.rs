@@ -11,10 +11,10 @@ use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_model::ServerName;
 use vaultyard_model::access::Identity;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_runtime::failure::{Failure, bad_input, failed};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, failed};
+use vaultyard_runtime::identities;
 use vaultyard_runtime::restore_test::AdminLogin;
-use vaultyard_runtime::system::{SystemClock, SystemRandom};
-use vaultyard_runtime::{identities, system};
+use vaultyard_runtime::system::{self, SystemClock, SystemRandom};
 use vaultyard_vault::{Client, Login, Session};
 
 use super::state::LocalState;
@@ -42,7 +42,7 @@ pub async fn log_in(known: &LocalState) -> Result<LoggedIn, Failure> {
     let identity = Identity::Administrator;
     let login = client.log_in(identity.as_str(), DEADLINE).await.map_err(|error| {
         match refused_login(identity, &error) {
-            Some(missing) => failed(DaemonError::LoginDamaged(missing)),
+            Some(missing) => DaemonError::LoginDamaged(missing).failed(),
             None => failed(error),
         }
     })?;
@@ -97,7 +97,7 @@ pub(crate) async fn leader(known: &LocalState) -> Result<(ServerName, Arc<Client
         match session.leader().await {
             Ok(leader) => break leader,
             Err(_) if began.elapsed() < ELECTION => tokio::time::sleep(PAUSE).await,
-            Err(error) => return Err(failed(DaemonError::NobodyLeads(error))),
+            Err(error) => return Err(DaemonError::NobodyLeads(error).failed()),
         }
     };
     let at = |(name, other): (&ServerName, _)| Arc::ptr_eq(other, &client).then(|| name.clone());

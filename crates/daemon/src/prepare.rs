@@ -15,7 +15,7 @@ use vaultyard_model::port::clock::{Clock, Random};
 use vaultyard_model::{Cluster, Layout};
 use vaultyard_plan::change;
 use vaultyard_runtime::document::Document;
-use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, Kind, bad_input, cannot, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system::{self, SystemClock, SystemRandom};
@@ -215,7 +215,7 @@ pub async fn prepare(
 
 /// Returns the error for a stop request during preparation.
 pub fn not_begun() -> Failure {
-    Failure::new(Kind::Interrupted, DaemonError::NotBegun)
+    DaemonError::NotBegun.into_failure(Kind::Interrupted)
 }
 
 /// This Vaultyard's version, as recorded in a state directory.
@@ -276,11 +276,11 @@ pub fn refuse(mut taken: Vec<Unavailable>, addresses: Addresses) -> Result<(), F
         return Ok(());
     }
     if matches!(taken.as_slice(), [only] if only.is_exposed()) {
-        return Err(failed(DaemonError::ListenAddress(taken.remove(0))));
+        return Err(DaemonError::ListenAddress(taken.remove(0)).failed());
     }
     let lines: Vec<String> = taken.iter().map(ToString::to_string).collect();
     let kept = matches!(addresses, Addresses::Fixed);
-    Err(failed(DaemonError::AddressesTaken { taken: lines.join("\n       "), kept }))
+    Err(DaemonError::AddressesTaken { taken: lines.join("\n       "), kept }.failed())
 }
 
 /// Fails if addresses other than `ours` are still in use after [`SOCKETS_LINGER`].
@@ -315,7 +315,7 @@ pub fn refuse_change(
 /// Classifies an error from locking the state directory. A directory in use is a failure, not bad input.
 fn not_taken(error: StateError) -> Failure {
     match error {
-        StateError::InUse { .. } => failed(DaemonError::InUse(error)),
+        StateError::InUse { .. } => DaemonError::InUse(error).failed(),
         error => bad_input(error),
     }
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use vaultyard_model::{Cluster, Software, Version};
-use vaultyard_runtime::failure::{Failure, bad_input, failed};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system;
 use vaultyard_target_local::binaries::fetch::{self, Fetch, FetchError};
@@ -31,19 +31,20 @@ pub async fn look(cluster: &Cluster, binaries: &Path) -> Result<Program, Failure
         binaries,
         search_path: Some(&path),
     };
-    match find(&wanted).await.map_err(|unfit| bad_input(DaemonError::WrongBinary(unfit)))? {
+    match find(&wanted).await.map_err(|unfit| DaemonError::WrongBinary(unfit).bad_input())? {
         SearchResult::Program { path, .. } => Ok(Program::Here(path)),
         SearchResult::Nothing { .. } if is_known(servers.software, &servers.version) => {
             Ok(Program::Fetch)
         }
         SearchResult::Nothing { passed_over } => {
             let passed_over = passed_over.iter().map(|unfit| format!("\n       {unfit}"));
-            Err(bad_input(DaemonError::NoProgram {
+            Err(DaemonError::NoProgram {
                 software: servers.software,
                 version: servers.version.clone(),
                 passed_over: passed_over.collect(),
                 fetched: known::versions(servers.software, std::env::consts::ARCH),
-            }))
+            }
+            .bad_input())
         }
     }
 }

@@ -19,7 +19,7 @@ use vaultyard_model::port::server::Server;
 use vaultyard_model::{Cluster, Version};
 use vaultyard_plan::versions;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed, refused};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, cannot, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_runtime::snapshots::pieces;
@@ -94,7 +94,7 @@ pub async fn run(
         let ports = key_storage.ports(&known.document.cluster, client.with_token(&token));
         if header.rekey != ring.current().header.rekey {
             let kept = reinstate(&ports, ring, header.rekey, SystemClock.now()).await;
-            kept.map_err(|error| failed(RuntimeError::SharesNotKept(error)))?;
+            kept.map_err(|error| RuntimeError::SharesNotKept(error).failed())?;
         }
         ports.leader.revoke_self().await.map_err(failed)?;
         Ok(prepared.state.paths().server(&prepared.layout.servers[0].name))
@@ -162,7 +162,7 @@ fn declared_after(known: &LocalState, header: &Header) -> Result<Version, Failur
         Ok(_) => Ok(servers.version.clone()),
         Err(why) => {
             let declared = servers.version.clone();
-            Err(refused(DaemonError::SnapshotOfOtherVersion { taken, declared, refused: why }))
+            Err(DaemonError::SnapshotOfOtherVersion { taken, declared, refused: why }.refused())
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use vaultyard_model::cluster::Servers;
 use vaultyard_plan::versions;
-use vaultyard_runtime::failure::{Failure, failed, refused};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 
 use super::login::log_in;
 use super::state::LocalState;
@@ -22,5 +22,5 @@ pub async fn refuse(known: &LocalState, old: &Servers, new: &Servers) -> Result<
 /// Rejects the change if mounts would be lost. Shared by both targets.
 pub fn refuse_lost(lost: Option<versions::Lost>) -> Result<(), Failure> {
     let Some(lost) = lost else { return Ok(()) };
-    Err(refused(DaemonError::WouldLose(lost)))
+    Err(DaemonError::WouldLose(lost).refused())
 }

@@ -6,7 +6,7 @@ use vaultyard_keys::access::Access;
 use vaultyard_keys::generate_root::record::RootRecord;
 use vaultyard_model::access::Identity;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure, failed};
 use vaultyard_runtime::faults;
 use vaultyard_runtime::reconcilers::access::{self, ServerClients};
 use vaultyard_runtime::system::SystemClock;
@@ -23,7 +23,7 @@ pub async fn logins(known: &LocalState, key_storage: &KeyStorage) -> Result<(), 
     let (server, administrator) = login::leader(known).await?;
     let vaultyard = login::clients_of(known, Identity::Vaultyard)?.remove(&server);
     let server_clients = ServerClients {
-        vaultyard: vaultyard.ok_or_else(|| failed(DaemonError::NoClient(server.clone())))?,
+        vaultyard: vaultyard.ok_or_else(|| DaemonError::NoClient(server.clone()).failed())?,
         administrator,
         socket: Client::unix(paths.server(&server).admin_socket()),
     };

@@ -22,6 +22,7 @@ use vaultyard_model::port::rollout::{Rollout, RolloutPosition, VersionChange};
 use vaultyard_model::port::server::Operator;
 use vaultyard_model::{Cluster, ServerName, Version, chain};
 use vaultyard_plan::audit::removal_hold;
+use vaultyard_plan::operation::{Hazard, Operation};
 use vaultyard_plan::shutdown::{HandOver, hand_over};
 use vaultyard_plan::versions;
 use vaultyard_proxy::Handle;
@@ -155,8 +156,9 @@ impl Rollout for LocalRollout {
         let processes = self.processes();
         let process = processes.get(server).ok_or_else(|| not_now("there is no such server"))?;
         // The unsealers have the shares in memory, so an outage of the store does not matter.
+        let problem = self.key_verifier.problem(Duration::ZERO).await.filter(|it| !it.is_transient);
         if let Some(problem) =
-            self.key_verifier.problem(Duration::ZERO).await.filter(|it| !it.is_transient)
+            Operation::Apply.first_obstacle(problem.map(|it| (Hazard::UnusableKeys, it)))
         {
             return Err(not_now(&problem.to_string()));
         }

@@ -7,7 +7,7 @@ use vaultyard_api as api;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::status::{Phase, Status};
 use vaultyard_plan::quorum::DATA_LOST;
-use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::failure::{Advice, Failure, Kind};
 use vaultyard_runtime::milestones::MilestoneTracker;
 use vaultyard_runtime::progress::Progress;
 
@@ -45,7 +45,7 @@ fn late(assembly: &Assembly, within: Duration) -> Failure {
     let status = assembly.channels.status.borrow();
     let reason = status.as_ref().map(|status| status.reason.clone());
     let reason = reason.unwrap_or_else(|| "the servers are starting".to_owned());
-    Failure::new(Kind::NotInTime, DaemonError::NotReady { within, reason })
+    DaemonError::NotReady { within, reason }.into_failure(Kind::NotInTime)
 }
 
 /// Shows progress until the cluster is ready, `stop` completes, or the wait times out.
@@ -71,7 +71,7 @@ pub async fn until_ready(
                 progress.waiting(&now.reason);
                 match now.phase {
                     Phase::Ready => return Ok(Outcome::Ready(Box::new(now))),
-                    Phase::Failed => return Err(failed(DaemonError::GaveUp(now.reason))),
+                    Phase::Failed => return Err(DaemonError::GaveUp(now.reason).failed()),
                     _ if summary.lost_quorum().is_some_and(|it| it.reason == DATA_LOST) => {
                         return Ok(Outcome::QuorumLost(now.reason));
                     }
@@ -79,7 +79,7 @@ pub async fn until_ready(
                 }
             }
             if status.changed().await.is_err() {
-                return Err(failed(DaemonError::TaskEnded("the watcher".to_owned())));
+                return Err(DaemonError::TaskEnded("the watcher".to_owned()).failed());
             }
         }
     };

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use vaultyard_model::cluster::{KeyFile, Seal};
 use vaultyard_model::{Cluster, Secret};
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure};
 
 use crate::error::DaemonError;
 
@@ -18,7 +18,7 @@ pub fn refuse_unusable(cluster: &Cluster) -> Result<(), Failure> {
     for KeyFile { field, path } in seal.files() {
         let content = std::fs::read(path).map(Secret::new).map_err(|error| {
             let (field, file) = (format!("{path_of_seal}.{field}"), path.to_owned());
-            bad_input(DaemonError::SealFileUnreadable { field, file, error })
+            DaemonError::SealFileUnreadable { field, file, error }.bad_input()
         })?;
         if matches!(seal, Seal::Transit(transit) if transit.token_file == path) {
             refuse_more_than_a_token(&format!("{path_of_seal}.{field}"), path, content.expose())?;
@@ -30,7 +30,7 @@ pub fn refuse_unusable(cluster: &Cluster) -> Result<(), Failure> {
             _ => false,
         };
         if is_text && content.expose().ends_with(b"\n") {
-            return Err(bad_input(DaemonError::EndsWithLineBreak(path.to_owned())));
+            return Err(DaemonError::EndsWithLineBreak(path.to_owned()).bad_input());
         }
     }
     Ok(())
@@ -41,7 +41,7 @@ fn refuse_more_than_a_token(field: &str, path: &Path, content: &[u8]) -> Result<
     if !content.is_empty() && content.iter().all(u8::is_ascii_graphic) {
         return Ok(());
     }
-    Err(bad_input(DaemonError::NotAToken { field: field.to_owned(), file: path.to_owned() }))
+    Err(DaemonError::NotAToken { field: field.to_owned(), file: path.to_owned() }.bad_input())
 }
 
 #[cfg(test)]

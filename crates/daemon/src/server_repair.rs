@@ -47,6 +47,7 @@ impl Repairer {
         let files = RaftFiles { server: server.clone(), address: place.cluster.to_string(), data };
         match step {
             RepairStep::Copy => files.copy().await?,
+            RepairStep::DeleteCopies => files.delete_copies()?,
             RepairStep::HandOver => {
                 let _excluded = self.proxy.exclude(server);
                 drain(&self.proxy, server).await;

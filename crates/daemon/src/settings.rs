@@ -5,7 +5,7 @@ use std::path::Path;
 
 use vaultyard_model::cluster::Servers;
 use vaultyard_model::{Cluster, Value};
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::temporary::TemporaryFolder;
 use vaultyard_target_local::settings::{Refused, Trial};
 use vaultyard_target_local::{ServerFolder, StateDirectory};
@@ -43,7 +43,7 @@ pub async fn refuse_unreadable(
     }
     let lines: Vec<String> = refused.iter().map(line).collect();
     let (version, settings) = (version.clone(), lines.join("\n       and "));
-    Err(bad_input(DaemonError::SettingsRefused { software, version, settings }))
+    Err(DaemonError::SettingsRefused { software, version, settings }.bad_input())
 }
 
 fn line(Refused { setting, why }: &Refused) -> String {

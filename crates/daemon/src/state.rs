@@ -6,7 +6,7 @@ use std::time::Duration;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::{Cluster, ClusterName, Layout};
 use vaultyard_runtime::document::Document;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, cannot};
 use vaultyard_runtime::system::{self, SystemClock};
 use vaultyard_target_local::StateDirectory;
 use vaultyard_target_local::lock::Lock;
@@ -24,7 +24,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// Returns the given or default state directory as an absolute path: servers have another working directory.
 pub fn folder(state: Option<&Path>) -> Result<PathBuf, Failure> {
     let folder = state.map(Path::to_path_buf).or_else(system::default_state);
-    let folder = folder.ok_or_else(|| bad_input(DaemonError::NoHome))?;
+    let folder = folder.ok_or_else(|| DaemonError::NoHome.bad_input())?;
     std::path::absolute(&folder).map_err(cannot("find", &folder))
 }
 
@@ -59,7 +59,7 @@ pub struct LocalState {
 /// Reads the state of the last `up` without changing anything.
 pub fn known(state: Option<&Path>) -> Result<LocalState, Failure> {
     let state = StateDirectory::open(&folder(state)?).map_err(bad_input)?;
-    let never = || bad_input(DaemonError::NeverUp(state.paths().root().to_owned()));
+    let never = || DaemonError::NeverUp(state.paths().root().to_owned()).bad_input();
     let text = state.document().map_err(bad_input)?.ok_or_else(never)?;
     let document = document::kept(&state.paths().document().display().to_string(), text)?;
     let first = state.first_address().map_err(bad_input)?.ok_or_else(never)?;

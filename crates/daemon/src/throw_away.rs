@@ -12,7 +12,7 @@ use vaultyard_model::observed::ProcessSeen;
 use vaultyard_model::port::host::{Host, Signal};
 use vaultyard_plan::health_issue::ExitText;
 use vaultyard_runtime::document::Document;
-use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
+use vaultyard_runtime::failure::{Advice, Failure, Kind, bad_input, failed};
 use vaultyard_runtime::identities;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::TemporaryServer;
@@ -53,17 +53,17 @@ pub(crate) async fn with_server<T>(
     let mut process = server.watch_process();
     let done = tokio::select! {
         Ok(_) = process.wait_for(|it| matches!(it, ProcessSeen::Ended { .. })) => {
-            Err(failed(DaemonError::NoThrowAwayServer))
+            Err(DaemonError::NoThrowAwayServer.failed())
         }
         done = work(&prepared, &client) => done,
-        _ = stops.next() => Err(Failure::new(Kind::Interrupted, DaemonError::Interrupted)),
+        _ = stops.next() => Err(DaemonError::Interrupted.into_failure(Kind::Interrupted)),
     };
     progress.waiting("stopping the temporary server");
     let ended = server.last_end();
     let stopped = server.stop(end).await;
     running.await.map_err(failed)?;
     let done = done.map_err(|failure| match ended {
-        Some(end) => failed(DaemonError::ThrowAwayServerEnded(ExitText(&end.exit).to_string())),
+        Some(end) => DaemonError::ThrowAwayServerEnded(ExitText(&end.exit).to_string()).failed(),
         None => failure,
     })?;
     stopped.map_err(failed)?;
@@ -104,5 +104,5 @@ fn client(known: &LocalState, prepared: &Prepared) -> Result<Arc<Client>, Failur
     let tls = identities::tls(prepared.authority.root_pem(), &administrator)?;
     let (sites, software) = (prepared.layout.sites(), prepared.cluster().servers.software);
     let mut clients = identities::clients(&sites, software, &tls)?.into_values();
-    clients.next().ok_or_else(|| failed(DaemonError::NoThrowAwayServer))
+    clients.next().ok_or_else(|| DaemonError::NoThrowAwayServer.failed())
 }

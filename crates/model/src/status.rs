@@ -1,7 +1,12 @@
 //! A cluster's status: the fields of `status --output json`, as plain values.
 
+mod condition;
+mod remedy;
+
 use jiff::Timestamp;
 
+pub use self::condition::{Condition, ConditionType};
+pub use self::remedy::{Remedy, map_commands};
 use crate::storage::StorageUsage;
 use crate::{Address, ClusterName, ServerName, Version, Zone};
 
@@ -145,17 +150,4 @@ pub struct ControllerStatus {
     pub last_success: Option<Timestamp>,
     /// Its last error, if more recent than its last success.
     pub last_error: Option<String>,
-}
-
-/// A Kubernetes-style condition.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Condition {
-    /// The condition type: `Ready`, `KeyBesideData`, `RootToken`, ...
-    pub kind: &'static str,
-    /// Whether the condition is true.
-    pub holds: bool,
-    /// The machine-readable reason.
-    pub reason: &'static str,
-    /// The human-readable message.
-    pub message: String,
 }

@@ -9,7 +9,7 @@ use vaultyard_delivery::log::{Entry, EnvironmentState, Event};
 use vaultyard_delivery::protection::{Permit, maintenance};
 use vaultyard_delivery::release::{Policy, Release};
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 
 use crate::folder::APPROVALS;
 use crate::{Folder, PipelineError};
@@ -54,7 +54,7 @@ impl Folder {
         let next = next.filter(|_| state.accepted.as_ref() != Some(digest));
         match next.and_then(|policy| unattainable(policy, now)) {
             Some(obstacle) => {
-                Err(bad_input(PipelineError::Unattainable(environment.clone(), obstacle)))
+                Err(PipelineError::Unattainable(environment.clone(), obstacle).bad_input())
             }
             None => Ok(()),
         }
@@ -120,7 +120,8 @@ impl Folder {
         now: Timestamp,
     ) -> Result<Result<Vec<Accepted>, String>, Failure> {
         let signed = self.recent(subject, environment, now)?;
-        Ok(enough((subject, environment.as_str(), &[]), policy, &signed, None, now))
+        Ok(enough((subject, environment.as_str(), &[]), policy, &signed, None, now)
+            .map_err(|it| it.to_string()))
     }
 
     /// Builds the permit that allows an environment's cluster to run this release.

@@ -11,7 +11,7 @@ use vaultyard_delivery::protection::maintenance;
 use vaultyard_delivery::release::{Policy, Release};
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Pipeline;
-use vaultyard_runtime::failure::{Failure, bad_input, failed, refused};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, failed};
 
 use crate::approvals::authors;
 use crate::folder::APPROVALS;
@@ -90,10 +90,10 @@ impl Folder {
         }
         if ballots.len() > 1 {
             let several: Vec<_> = ballots.iter().map(|it| it.environment.as_str()).collect();
-            return Err(bad_input(PipelineError::WhichEnvironment(several.join(", "))));
+            return Err(PipelineError::WhichEnvironment(several.join(", ")).bad_input());
         }
         let unprotected = named.unwrap_or_else(|| pipeline.name.clone());
-        ballots.pop().ok_or_else(|| bad_input(PipelineError::NotProtected(unprotected)))
+        ballots.pop().ok_or_else(|| PipelineError::NotProtected(unprotected).bad_input())
     }
 
     /// Returns the statements to sign.
@@ -140,7 +140,7 @@ impl Folder {
         let Ballot { environment, subject, digests, policy, .. } = ballot;
         self.synchronise().await?;
         if change(&self.state(environment)?) != ballot.change {
-            return Err(refused(PipelineError::ChangedMeanwhile(environment.clone())));
+            return Err(PipelineError::ChangedMeanwhile(environment.clone()).refused());
         }
         let rejections = match subject {
             Subject::Release(release, _) => self.tally(environment, release, now)?.rejections,
@@ -161,7 +161,7 @@ impl Folder {
                 it.why == Refusal::Author && rejections.iter().any(|by| by.principal == it.who)
             };
             if let Some(refusal) = judged.refused.into_iter().find(|it| !lifts(it)) {
-                return Err(refused(PipelineError::DoesNotCount(refusal)));
+                return Err(PipelineError::DoesNotCount(refusal).refused());
             }
         }
         for (digest, signed) in digests.iter().zip(signed) {
@@ -182,6 +182,6 @@ impl Folder {
             tally.rejections.first().map(|it| format!("{} has rejected it", it.principal));
         let exception = (*vote == Vote::Exception && !tally.exception)
             .then(|| format!("the exception needs {} approvers with --exception", policy.required));
-        Ok(rejection.or(tally.approvals.err()).or(exception))
+        Ok(rejection.or(tally.approvals.err().map(|it| it.to_string())).or(exception))
     }
 }

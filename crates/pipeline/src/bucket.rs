@@ -11,7 +11,7 @@ use futures_util::stream::{self, StreamExt, TryStreamExt};
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
 use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore};
-use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_runtime::faults;
 
 use crate::folder::{APPROVALS, RELEASES};
@@ -46,7 +46,7 @@ impl Folder {
         if create(bucket, &name, line).await? || read(bucket, &name).await? == line {
             return Ok(());
         }
-        Err(failed(PipelineError::Overtaken(environment.clone())))
+        Err(PipelineError::Overtaken(environment.clone()).failed())
     }
 
     /// Synchronises the directory and the bucket in both directions.
@@ -111,7 +111,7 @@ impl Folder {
         // Each entry contains the digest of the previous one, so if one matches, all earlier ones do.
         if both > 0 && read(bucket, &name(both)).await? != lines[both - 1] {
             let (environment, bucket) = (environment.clone(), bucket.describe());
-            return Err(failed(PipelineError::Diverged { environment, bucket, file }));
+            return Err(PipelineError::Diverged { environment, bucket, file }.failed());
         }
         for (number, line) in (1..).zip(&lines).filter(|(it, _)| !objects.contains(&name(*it))) {
             self.send_line(environment, number, line).await?;

@@ -1,5 +1,6 @@
 //! Suggests the commands with which a waiting release continues.
 
+use vaultyard_delivery::approval::{MissingApprovals, Obstacle};
 use vaultyard_delivery::next_steps::{Next, Stage, Why};
 use vaultyard_plan::rollback_class::RollbackClass;
 
@@ -13,7 +14,9 @@ pub fn choices(
 ) -> Option<String> {
     let environment = &stage.environment;
     Some(match &stage.next {
-        Next::Wait(Why::Approvals(missing)) if missing.contains("eligible approvers") => format!(
+        Next::Wait(Why::Approvals(MissingApprovals::Unattainable(Obstacle::TooFewPersons {
+            ..
+        }))) => format!(
             "too many approvers have changed the files: revert them to the release that {environment} runs, deliver \
              that, and let one person commit the change. Before the first release, add an approver instead"
         ),

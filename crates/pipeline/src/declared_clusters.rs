@@ -7,7 +7,7 @@ use std::path::Path;
 use vaultyard_manifest::Target;
 use vaultyard_model::pipeline::{Environment, Pipeline};
 use vaultyard_model::{Cluster, ClusterName};
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure};
 
 use crate::PipelineError;
 use crate::documents::{copy, original};
@@ -31,7 +31,7 @@ impl DeclaredClusters {
         let find = |name: &str| {
             pipeline.environments.iter().find(|it| it.name.as_str() == name).ok_or_else(|| {
                 let all = Vec::from_iter(pipeline.environments.iter().map(|it| it.name.as_str()));
-                bad_input(PipelineError::UnknownEnvironment(name.to_owned(), all.join(", ")))
+                PipelineError::UnknownEnvironment(name.to_owned(), all.join(", ")).bad_input()
             })
         };
         let name = &find(name)?.name;
@@ -58,7 +58,7 @@ impl DeclaredClusters {
             for (name, cluster) in [own].into_iter().chain(&declared.rehearsals) {
                 let (namespace, other) = (cluster.namespace.to_string(), name.to_string());
                 if let Some(one) = namespaces.insert(namespace.clone(), other.clone()) {
-                    return Err(bad_input(PipelineError::SameNamespace { one, other, namespace }));
+                    return Err(PipelineError::SameNamespace { one, other, namespace }.bad_input());
                 }
             }
             all.push(declared);
@@ -73,7 +73,7 @@ impl DeclaredClusters {
         let mut rehearsals = BTreeMap::new();
         for Environment { name, .. } in pipeline.environments.iter().filter(rehearses) {
             if cluster.servers.bucket.is_some() {
-                return Err(bad_input(PipelineError::NoCopy(environment.name.clone())));
+                return Err(PipelineError::NoCopy(environment.name.clone()).bad_input());
             }
             let text = format!("{:#}", copy(&written, &cluster, name));
             let parsed = vaultyard_manifest::parse(name.as_str(), text, Target::Kubernetes);

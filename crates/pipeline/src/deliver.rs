@@ -101,7 +101,7 @@ async fn request_approvals(context: &DeliveryContext<'_>, stages: &[Stage]) -> R
         if let Next::Wait(Why::Approvals(missing)) = next
             && !context.folder.state(environment)?.change.approval_requested
         {
-            let missing = missing.clone();
+            let missing = missing.to_string();
             context.note(environment, release, Event::ApprovalRequested { missing }).await?;
         }
     }

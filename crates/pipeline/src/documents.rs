@@ -6,7 +6,7 @@ use vaultyard_manifest::Target;
 use vaultyard_model::pipeline::{Pipeline, Rehearsal};
 use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, bad_input, failed};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::rehearsal;
 
 use crate::PipelineError;
@@ -35,7 +35,7 @@ pub(crate) fn declared(release: &Release, environment: &ClusterName) -> Result<C
     let images = release.images_of(environment.as_str());
     let target = images.map_or(Target::Local, |_| Target::Kubernetes);
     let parsed = vaultyard_manifest::parse(environment.as_str(), text, target);
-    parsed.map_err(|findings| bad_input(RuntimeError::Document(findings)))
+    parsed.map_err(|findings| RuntimeError::Document(findings).bad_input())
 }
 
 /// Returns an environment's rehearsal settings, if it is a rehearsal.
@@ -61,6 +61,6 @@ pub(crate) fn namespace(document: &Value) -> &str {
 }
 
 fn written<'a>(release: &'a Release, environment: &ClusterName) -> Result<&'a Value, Failure> {
-    let unknown = || failed(PipelineError::NoEnvironment(environment.to_string()));
+    let unknown = || PipelineError::NoEnvironment(environment.to_string()).failed();
     Ok(&release.environments.get(environment.as_str()).ok_or_else(unknown)?.document)
 }

@@ -6,7 +6,7 @@ use vaultyard_delivery::log::Event;
 use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::{Environment, Pipeline};
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure};
 
 use crate::{Folder, PipelineError};
 
@@ -27,7 +27,7 @@ impl Folder {
         }
         all.iter().find(|it| it.as_str() == name).cloned().ok_or_else(|| {
             let names: Vec<_> = all.iter().map(ClusterName::as_str).collect();
-            bad_input(PipelineError::UnknownEnvironment(name.to_owned(), names.join(", ")))
+            PipelineError::UnknownEnvironment(name.to_owned(), names.join(", ")).bad_input()
         })
     }
 
@@ -82,7 +82,7 @@ impl Folder {
             let mut reused =
                 former.filter(|it| pipeline.environments.iter().any(|e| e.name == **it));
             if let Some(former) = reused.next() {
-                return Err(bad_input(PipelineError::NameReused(former.clone(), name.clone())));
+                return Err(PipelineError::NameReused(former.clone(), name.clone()).bad_input());
             }
         }
         for name in self.undeclared(pipeline)? {
@@ -97,7 +97,7 @@ impl Folder {
             let was_dropped = state.change.proposal.is_none()
                 && self.newest(pipeline)?.is_some_and(|(_, newest)| !is_in(&newest));
             if !pipeline.removed.contains(&name) && !state.removed && !was_dropped {
-                return Err(bad_input(PipelineError::Abandoned(name)));
+                return Err(PipelineError::Abandoned(name).bad_input());
             }
         }
         Ok(())

@@ -1,5 +1,7 @@
 //! Pipeline errors.
 
+mod advice;
+
 use std::path::PathBuf;
 
 use vaultyard_delivery::approval::{Obstacle, Refused};

@@ -12,7 +12,7 @@ use vaultyard_model::Cluster;
 use vaultyard_model::cluster::Seal;
 use vaultyard_model::verification::{Probe, Verification};
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, bad_input, failed};
+use vaultyard_runtime::failure::{Advice, Failure};
 
 use crate::PipelineError;
 
@@ -50,7 +50,7 @@ pub(crate) fn for_checks(
     let read = |script: &String| {
         let file = directory.join(script);
         let digest =
-            digest(&file).map_err(|error| bad_input(RuntimeError::Unreadable { file, error }))?;
+            digest(&file).map_err(|error| RuntimeError::Unreadable { file, error }.bad_input())?;
         Ok((script.clone(), digest))
     };
     scripts.map(read).collect()
@@ -73,7 +73,7 @@ pub(crate) fn has_crlf(script: &Path) -> bool {
 /// Fails unless the files that servers run still have these digests.
 pub(crate) fn verify(files: &Digests) -> Result<(), Failure> {
     let changed = changed(files, Path::new("")).pop();
-    changed.map_or(Ok(()), |file| Err(failed(PipelineError::FileChanged(PathBuf::from(file)))))
+    changed.map_or(Ok(()), |file| Err(PipelineError::FileChanged(PathBuf::from(file)).failed()))
 }
 
 /// Returns whether any file's content differs in the second release.

@@ -13,7 +13,7 @@ use vaultyard_manifest::{Encoding, Findings, Target, Verification};
 use vaultyard_model::pipeline::{Approvals, Environment, Pipeline, Rehearsal};
 use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_settings::Diagnostic;
 
 use self::settings::SettingsFiles;
@@ -78,7 +78,7 @@ impl PipelineFiles {
             let image = given.or_else(|| Some(pipeline.images.as_ref()?[which].clone()));
             image
                 .filter(|it| it.contains("@sha256:"))
-                .ok_or_else(|| bad_input(PipelineError::NoImages))
+                .ok_or_else(|| PipelineError::NoImages.bad_input())
         };
         let images = match on_kubernetes.is_empty() {
             true => None,
@@ -186,7 +186,7 @@ fn can_be_copied(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> 
     for Rehearsal { of, .. } in pipeline.environments.iter().filter_map(|it| it.rehearsal.as_ref())
     {
         if declared(release, of)?.servers.bucket.is_some() {
-            return Err(bad_input(PipelineError::NoCopy(of.clone())));
+            return Err(PipelineError::NoCopy(of.clone()).bad_input());
         }
     }
     Ok(())
@@ -197,7 +197,7 @@ fn all_would_run(pipeline: &Pipeline, verification: Verification) -> Result<(), 
         let is_unknown =
             |name: &ClusterName| pipeline.environments.iter().all(|it| it.name != *name);
         if let Some(environment) = check.environments.into_iter().find(is_unknown) {
-            return Err(bad_input(PipelineError::CheckOfNobody { check: check.name, environment }));
+            return Err(PipelineError::CheckOfNobody { check: check.name, environment }.bad_input());
         }
     }
     Ok(())
@@ -211,7 +211,7 @@ pub(crate) fn beside(file: &Path, named: &Path) -> PathBuf {
 /// Reads an allowed signers file, and returns its keys and its text.
 pub(crate) fn signers(file: &Path) -> Result<(Approvers, String), Failure> {
     let text = text(file)?;
-    let wrong = |why: String| bad_input(PipelineError::Unreadable { file: file.to_owned(), why });
+    let wrong = |why: String| PipelineError::Unreadable { file: file.to_owned(), why }.bad_input();
     Ok((Approvers::read(&text).map_err(|why| wrong(why.to_string()))?, text))
 }
 
@@ -230,16 +230,16 @@ fn policy(approvals: &Approvals, approvers: &Path) -> Result<Policy, Failure> {
 
 fn read(file: &Path) -> Result<Vec<u8>, Failure> {
     let unreadable = |error| RuntimeError::Unreadable { file: file.to_owned(), error };
-    std::fs::read(file).map_err(|error| bad_input(unreadable(error)))
+    std::fs::read(file).map_err(|error| unreadable(error).bad_input())
 }
 
 fn text(file: &Path) -> Result<String, Failure> {
     let bytes = read(file)?;
     let why = "not UTF-8 or UTF-16 text".to_owned();
     let text = Encoding::detect(&bytes).decode(&bytes).map(|it| it.replace("\r\n", "\n"));
-    text.ok_or_else(|| bad_input(PipelineError::Unreadable { file: file.to_owned(), why }))
+    text.ok_or_else(|| PipelineError::Unreadable { file: file.to_owned(), why }.bad_input())
 }
 
 pub(crate) fn wrong(findings: Findings) -> Failure {
-    bad_input(RuntimeError::Document(findings))
+    RuntimeError::Document(findings).bad_input()
 }

@@ -27,7 +27,7 @@ use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::{Pipeline, Signing};
 use vaultyard_model::port::snapshots::SnapshotStore;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_runtime::key_store;
 
 use crate::PipelineError;
@@ -98,7 +98,7 @@ impl Folder {
         // After `eval "$(vaultyard env)"`, VAULTYARD_STATE names the directory of an environment.
         let root = pipeline_directory(&root).unwrap_or(&root).to_owned();
         if root.join("state.json").exists() {
-            return Err(bad_input(PipelineError::OfACluster(root)));
+            return Err(PipelineError::OfACluster(root).bad_input());
         }
         let signing = |it: &Signing| {
             Ok::<_, Failure>((beside(file, &it.key), signers(&beside(file, &it.signers))?.0))
@@ -176,7 +176,7 @@ impl Folder {
             Err(TryLockError::WouldBlock) if is_shareable(&file) => {
                 file.lock().map(|()| file).map_err(cannot("lock", &path))
             }
-            Err(TryLockError::WouldBlock) => Err(failed(PipelineError::Busy(self.root.clone()))),
+            Err(TryLockError::WouldBlock) => Err(PipelineError::Busy(self.root.clone()).failed()),
             Err(TryLockError::Error(error)) => Err(cannot("lock", &path)(error)),
         }
     }
@@ -219,7 +219,7 @@ fn refuse_renamed(root: &Path, file: &Path) -> Result<(), Failure> {
             .flatten()
             .is_some_and(|(_, it)| Path::new(&it.source.path) == file)
         {
-            return Err(bad_input(PipelineError::PipelineRenamed(other.root, root.to_owned())));
+            return Err(PipelineError::PipelineRenamed(other.root, root.to_owned()).bad_input());
         }
     }
     Ok(())

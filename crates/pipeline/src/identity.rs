@@ -8,7 +8,7 @@ use vaultyard_delivery::identity::{self, Identity};
 use vaultyard_delivery::log::{EnvironmentState, Event, Proposal};
 use vaultyard_delivery::release::Images;
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
+use vaultyard_runtime::failure::{Advice, Failure, Kind};
 
 use crate::cluster::Cluster;
 use crate::documents::original;
@@ -50,7 +50,7 @@ pub(crate) async fn find_all(context: &DeliveryContext<'_>) -> Result<Sightings,
         let sighting = find(context, name).await?;
         if let Ok(Sighting { observation: Observation { identity, .. }, .. }) = &sighting {
             if let Some((other, _)) = taken.iter().find(|(_, it)| it.is_same_cluster(identity)) {
-                return Err(bad_input(PipelineError::SameCluster(other.clone(), name.clone())));
+                return Err(PipelineError::SameCluster(other.clone(), name.clone()).bad_input());
             }
             taken.push((name.clone(), identity.clone()));
         }
@@ -100,7 +100,7 @@ fn refuse_foreign(
     match pipeline.clone().filter(|it| !is_known && it != context.pipeline.name.as_str()) {
         Some(pipeline) => {
             let (environment, place) = (environment.clone(), identity.place.to_string());
-            Err(failed(PipelineError::OtherPipeline { environment, place, pipeline }))
+            Err(PipelineError::OtherPipeline { environment, place, pipeline }.failed())
         }
         None => Ok(()),
     }
@@ -173,7 +173,7 @@ pub(crate) fn other_cluster(
         it.place.is_local() && found.place.is_local() && !it.place.is_same_site(&found.place)
     });
     let id = (is_delivery && !is_elsewhere).then(|| identity::id(known).to_owned());
-    failed(PipelineError::OtherCluster { environment: environment.clone(), expected, here, id })
+    PipelineError::OtherCluster { environment: environment.clone(), expected, here, id }.failed()
 }
 
 /// Records the environment's cluster in the log (only its location until a release is accepted), if not yet recorded.

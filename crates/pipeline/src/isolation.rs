@@ -10,7 +10,7 @@ use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{DnsProvider, Store};
 use vaultyard_model::pipeline::Pipeline;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure};
 
 use crate::PipelineError;
 use crate::documents::{declared, document, original};
@@ -28,7 +28,7 @@ pub(crate) fn check(pipeline: &Pipeline, release: &Release) -> Result<(), Failur
         {
             if let Some(one) = users.insert(what.clone(), name).filter(|one| *one != name) {
                 let (one, other) = (one.clone(), name.clone());
-                return Err(bad_input(PipelineError::Shared { one, other, what, field }));
+                return Err(PipelineError::Shared { one, other, what, field }.bad_input());
             }
         }
     }
@@ -86,11 +86,11 @@ fn namespaces(pipeline: &Pipeline, release: &Release) -> Result<(), Failure> {
         let text = format!("{:#}", document(pipeline, release, name)?);
         // The namespace of a rehearsal may be too long.
         let parsed = vaultyard_manifest::parse(name.as_str(), text, Target::Kubernetes);
-        let parsed = parsed.map_err(|findings| bad_input(RuntimeError::Document(findings)))?;
+        let parsed = parsed.map_err(|findings| RuntimeError::Document(findings).bad_input())?;
         let namespace = parsed.namespace.to_string();
         if let Some(one) = seen.insert((context, namespace.clone()), name.to_string()) {
             let other = name.to_string();
-            return Err(bad_input(PipelineError::SameNamespace { one, other, namespace }));
+            return Err(PipelineError::SameNamespace { one, other, namespace }.bad_input());
         }
     }
     Ok(())

@@ -14,7 +14,7 @@ use vaultyard_delivery::log::{Event, Log};
 use vaultyard_durable as durable;
 use vaultyard_keys::encryption::read_private;
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, cannot, failed};
 
 use crate::{Folder, PipelineError};
 
@@ -53,7 +53,7 @@ impl Folder {
     pub fn signer(&self, environment: &ClusterName, log: &Log) -> Result<Option<&str>, Failure> {
         let Some((_, signers)) = &self.signing else { return Ok(None) };
         log.signer(signers)
-            .map_err(|why| failed(PipelineError::Untrusted(environment.clone(), why)))
+            .map_err(|why| PipelineError::Untrusted(environment.clone(), why).failed())
     }
 
     /// Signs a log as it is, unless it already has a trusted signature. Returns whether it was signed.
@@ -61,7 +61,7 @@ impl Folder {
     /// # Errors
     /// The log is corrupt, or there is no key.
     pub async fn sign(&self, environment: &ClusterName, now: Timestamp) -> Result<bool, Failure> {
-        self.signing.as_ref().ok_or_else(|| bad_input(PipelineError::NoSigning))?;
+        self.signing.as_ref().ok_or_else(|| PipelineError::NoSigning.bad_input())?;
         let _lock = self.lock()?;
         let is_needed = self.signer(environment, &*self.parsed(environment)?).is_err();
         if is_needed {
@@ -94,7 +94,7 @@ impl Folder {
     pub(crate) fn checked(&self, environment: &ClusterName, text: &[u8]) -> Result<Log, Failure> {
         Log::read(environment, text).map_err(|why| {
             let file = self.environment_file(environment, "log");
-            failed(PipelineError::Log { environment: environment.clone(), file, why })
+            PipelineError::Log { environment: environment.clone(), file, why }.failed()
         })
     }
 
@@ -138,7 +138,7 @@ impl Folder {
     /// Loads the signing key, and checks that its signature would be trusted.
     fn key(&self, at: Timestamp) -> Result<Option<PrivateKey>, Failure> {
         let Some((file, signers)) = &self.signing else { return Ok(None) };
-        let wrong = |why: String| bad_input(PipelineError::Unreadable { file: file.clone(), why });
+        let wrong = |why: String| PipelineError::Unreadable { file: file.clone(), why }.bad_input();
         let key = PrivateKey::from_openssh(read_private(file).map_err(bad_input)?);
         let key = key.map_err(|why| wrong(format!("not an OpenSSH private key: {why}")))?;
         signers.signer(key.public_key(), at).map_err(|why| wrong(why.to_string()))?;

@@ -6,7 +6,7 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{Approved, Entry, Event};
 use vaultyard_delivery::protection::maintenance;
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, bad_input, refused};
+use vaultyard_runtime::failure::{Advice, Failure};
 
 use crate::{DeliveryContext, PipelineError, executables, identity, notify};
 
@@ -59,12 +59,12 @@ pub async fn begin_maintenance(
     identity::require(context, environment).await?;
     let policy = context.folder.policy(environment, &context.folder.state(environment)?, None)?;
     let policy =
-        policy.ok_or_else(|| bad_input(PipelineError::NotProtected(environment.clone())))?;
+        policy.ok_or_else(|| PipelineError::NotProtected(environment.clone()).bad_input())?;
     let subject = (&maintenance(context.pipeline.name.as_str()), &policy);
     let approved =
         context.folder.maintenance_approvals(environment, subject, context.clock.now())?;
     let mut approved =
-        approved.map_err(|why| refused(PipelineError::NoMaintenance(environment.clone(), why)))?;
+        approved.map_err(|why| PipelineError::NoMaintenance(environment.clone(), why).refused())?;
     approved.sort_by_key(|it| std::cmp::Reverse(it.until));
     approved.truncate(policy.required.max(1).into());
     let until = approved.last().map_or(Timestamp::MIN, |it| it.until);
@@ -89,11 +89,11 @@ pub async fn promote(
     let (_lock, state) = (folder.lock()?, folder.state(environment)?);
     folder.refuse_superseded(release)?;
     if let Some(script) = executables::changed(&release.1.scripts, &folder.checkout).pop() {
-        return Err(bad_input(PipelineError::ScriptChanged(script.clone())));
+        return Err(PipelineError::ScriptChanged(script.clone()).bad_input());
     }
     if exception && folder.policy(environment, &state, Some(&release.1))?.is_some() {
         let release = crate::context::name(context, &release.0);
-        return Err(refused(PipelineError::ExceptionNeedsApprovals(release, environment.clone())));
+        return Err(PipelineError::ExceptionNeedsApprovals(release, environment.clone()).refused());
     }
     let note = |event| context.note(environment, &release.0, event);
     if state.frozen.is_some() {

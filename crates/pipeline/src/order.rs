@@ -8,7 +8,7 @@ use vaultyard_delivery::log::{Event, Proposal};
 use vaultyard_delivery::release::Release;
 use vaultyard_delivery::source::{Ancestry, Commit, Source};
 use vaultyard_model::pipeline::Pipeline;
-use vaultyard_runtime::failure::{Failure, refused};
+use vaultyard_runtime::failure::{Advice, Failure};
 
 use crate::context::name;
 use crate::{DeliveryContext, Folder, PipelineError, verdicts};
@@ -82,7 +82,7 @@ impl Folder {
         let name = |digest: &Digest| digest.release_name(&release.pipeline);
         match self.last_proposal()?.filter(|(newest, _)| newest != digest) {
             Some((newest, _)) => {
-                Err(refused(PipelineError::Superseded(name(digest), name(&newest))))
+                Err(PipelineError::Superseded(name(digest), name(&newest)).refused())
             }
             None => Ok(()),
         }
@@ -130,5 +130,5 @@ pub(crate) fn refuse_outdated(
         Some(commit) => format!(", from commit {:.12}", commit.id),
         None => format!(", from {}", source.path),
     });
-    Err(refused(PipelineError::Outdated(name(context, &newest), origin.unwrap_or_default())))
+    Err(PipelineError::Outdated(name(context, &newest), origin.unwrap_or_default()).refused())
 }

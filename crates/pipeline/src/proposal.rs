@@ -4,7 +4,7 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{EnvironmentState, Event, Proposal};
 use vaultyard_delivery::source::{Ancestry, Source};
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure};
 
 use crate::identity::Sightings;
 use crate::{Checkout, DeliveryContext, Folder, PipelineError, Since};
@@ -75,7 +75,7 @@ fn source(
         && state.running.as_ref() != Some(digest)
         && context.folder.preview.borrow().is_none();
     if needs_author && source.authors.is_empty() {
-        return Err(bad_input(PipelineError::NoAuthor));
+        return Err(PipelineError::NoAuthor.bad_input());
     }
     Ok(source)
 }

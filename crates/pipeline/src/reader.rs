@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use vaultyard_admin::KubernetesLocation;
 use vaultyard_admin::images::ImageOptions;
 use vaultyard_admin::support::Redactor;
-use vaultyard_delivery::approval::Tally;
+use vaultyard_delivery::approval::{MissingApprovals, Tally};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{EnvironmentState, Event};
 use vaultyard_delivery::next_steps::{Health, Situation};
@@ -174,7 +174,10 @@ impl PipelineReader {
         let policy = folder.policy(&name, &state, newest.map(|(_, release)| release))?;
         let votes = newest.map(|release| folder.tally(&name, release, now)).transpose();
         let unusable = |failure: Failure| {
-            Some(Tally { approvals: Err(failure.message().to_owned()), ..Tally::default() })
+            Some(Tally {
+                approvals: Err(MissingApprovals::Pending(failure.to_string())),
+                ..Tally::default()
+            })
         };
         let logs = folder.lineage(&name).into_iter().map(|name| folder.log(name));
         let logs: Vec<_> = logs.collect::<Result<_, _>>()?;

@@ -5,7 +5,7 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::Event;
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Rehearsal;
-use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::failure::{Advice, Failure, Kind};
 
 use crate::context::{DeliveryContext, name};
 use crate::documents::rehearsal_of;
@@ -20,7 +20,7 @@ pub(crate) async fn rehearse(
     digest: &Digest,
 ) -> Result<Result<(), String>, Failure> {
     let Some(rehearsal) = rehearsal_of(context.pipeline, environment) else {
-        return Err(failed(PipelineError::NoEnvironment(environment.to_string())));
+        return Err(PipelineError::NoEnvironment(environment.to_string()).failed());
     };
     context.note(environment, digest, Event::Began).await?;
     let tried = timeout(rehearsal.time_limit, attempt(context, environment, &rehearsal.of, digest));

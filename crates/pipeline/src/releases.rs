@@ -6,7 +6,7 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, bad_input, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input, cannot};
 use vaultyard_settings::Settings;
 
 use crate::folder::RELEASES;
@@ -49,7 +49,7 @@ impl Folder {
         let env_state = self.state(environment)?;
         let digest = env_state.interrupted.map(|it| it.release).or(env_state.running);
         let digest =
-            digest.ok_or_else(|| bad_input(PipelineError::NothingRuns(environment.clone())))?;
+            digest.ok_or_else(|| PipelineError::NothingRuns(environment.clone()).bad_input())?;
         self.release(&digest).map(|release| (digest, release))
     }
 
@@ -72,14 +72,14 @@ impl Folder {
         }
         let path = self.release_file(digest);
         let bytes = durable::read(&path).map_err(cannot("read", &path))?;
-        let missing = || failed(PipelineError::NoRelease(digest.short().to_owned()));
+        let missing = || PipelineError::NoRelease(digest.short().to_owned()).failed();
         let text = String::from_utf8(bytes.ok_or_else(missing)?);
         let unreadable = |why: String| PipelineError::Unreadable { file: path.clone(), why };
-        let text = text.map_err(|error| failed(unreadable(error.to_string())))?;
+        let text = text.map_err(|error| unreadable(error.to_string()).failed())?;
         let (release, found) =
-            Release::read(&text).map_err(|error| failed(unreadable(error.to_string())))?;
+            Release::read(&text).map_err(|error| unreadable(error.to_string()).failed())?;
         if found != *digest {
-            return Err(failed(unreadable(format!("it contains the release {found} instead"))));
+            return Err(unreadable(format!("it contains the release {found} instead")).failed());
         }
         Ok(release)
     }
@@ -93,7 +93,7 @@ impl Folder {
         };
         if Digest::compute(text.as_bytes()) != *digest {
             let why = "these are not the settings of the release; restore the file".to_owned();
-            return Err(failed(PipelineError::Unreadable { file, why }));
+            return Err(PipelineError::Unreadable { file, why }.failed());
         }
         serde_json::from_str(&text).map_err(cannot("read", &file))
     }
@@ -113,10 +113,10 @@ impl Folder {
         let digits = given.get(..12).unwrap_or(given);
         let names = self.release_names()?;
         let mut meant = names.filter(|name| !digits.is_empty() && name.starts_with(digits));
-        let none = || bad_input(PipelineError::NoRelease(text.to_owned()));
+        let none = || PipelineError::NoRelease(text.to_owned()).bad_input();
         let name = meant.next().ok_or_else(none)?;
         if meant.next().is_some() {
-            return Err(bad_input(PipelineError::Ambiguous(text.to_owned())));
+            return Err(PipelineError::Ambiguous(text.to_owned()).bad_input());
         }
         // File names have only the first digits of the digest.
         let digest = Some(self.release_in(&name)?.0).filter(|it| it.as_str().contains(given));

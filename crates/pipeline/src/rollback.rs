@@ -6,7 +6,7 @@ use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_plan::proposal::Before;
 use vaultyard_plan::rollback_class::RollbackClass;
-use vaultyard_runtime::failure::{Failure, bad_input, failed, refused};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::rollback::restore::{Decision, Restore};
 
 use crate::cluster::Cluster;
@@ -36,7 +36,7 @@ fn rollback_target(
         .map(|(to, _)| to)
         .filter(|_| state.interrupted.is_some() || may_restore);
     let to = named.or_else(|| begun.or(state.last_good.as_ref()).cloned());
-    let to = to.ok_or_else(|| bad_input(PipelineError::NothingBefore(environment.clone())))?;
+    let to = to.ok_or_else(|| PipelineError::NothingBefore(environment.clone()).bad_input())?;
     // What was verified in a cluster that the environment has left does not count.
     let here = history.iter().rev().take_while(|it| !matches!(it.event, Event::Moved(_)));
     let mut was_left = false;
@@ -45,14 +45,14 @@ fn rollback_target(
             Event::RolledBack { to: other, .. } => was_left |= *other != to,
             Event::Verified { .. } if was_left => {
                 let release = name(context, &to);
-                return Err(refused(PipelineError::WasRolledBack(release, environment.clone())));
+                return Err(PipelineError::WasRolledBack(release, environment.clone()).refused());
             }
             Event::Verified { .. } => return Ok(to.clone()),
             _ => {}
         }
     }
     let (environment, release) = (environment.clone(), name(context, &to));
-    Err(refused(PipelineError::NeverVerified { environment, release }))
+    Err(PipelineError::NeverVerified { environment, release }.refused())
 }
 
 /// Returns the restore that a rollback needs, and a description of what it loses; `None` if it needs no restore.
@@ -128,14 +128,14 @@ pub async fn roll_back(
         Some(class) => {
             let restores = matches!(class, RollbackClass::Restore { kept: Before::Snapshot, .. });
             let (environment, why) = (environment.clone(), class.to_string());
-            return Err(refused(PipelineError::NoRollback { environment, why, restores }));
+            return Err(PipelineError::NoRollback { environment, why, restores }.refused());
         }
         None => {}
     }
     let is_protected =
         restore.is_some() && context.folder.policy(environment, &env_state, None)?.is_some();
     if is_protected && !is_in_maintenance(&history, context.clock.now()) {
-        return Err(refused(PipelineError::NeedsMaintenance(environment.clone())));
+        return Err(PipelineError::NeedsMaintenance(environment.clone()).refused());
     }
     let event =
         failed_release::rollback(context, environment, to.clone(), reason.clone(), Some(by))?;
@@ -153,7 +153,7 @@ pub async fn roll_back(
             }
             (Ok(Decision::Done), _) => admin.finish_rollback(request.timeout, &progress).await?,
             (_, Some(_)) => {
-                return Err(failed(PipelineError::ChangedMeanwhile(environment.clone())));
+                return Err(PipelineError::ChangedMeanwhile(environment.clone()).failed());
             }
             (_, None) => {}
         }
@@ -164,6 +164,6 @@ pub async fn roll_back(
     };
     let deployed = deploy().await;
     notify::send_pending(context).await;
-    deployed?.map_err(|why| failed(PipelineError::Command(why)))?;
+    deployed?.map_err(|why| PipelineError::Command(why).failed())?;
     Ok(name(context, &to))
 }

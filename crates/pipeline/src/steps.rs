@@ -4,7 +4,8 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{Approved, EnvironmentState, Event};
 use vaultyard_delivery::next_steps::{Next, Stage};
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::{Failure, Kind, refused};
+use vaultyard_model::status::map_commands;
+use vaultyard_runtime::failure::{Advice, Failure, Kind};
 use vaultyard_runtime::faults;
 use vaultyard_settings::Options;
 
@@ -58,7 +59,7 @@ impl DeliveryContext<'_> {
         let (summary, table) =
             failure.message().split_once("\n\n").unwrap_or((failure.message(), ""));
         let hint = failure.what_to_do().map(|hint| format!("Hint: {hint}")).unwrap_or_default();
-        let hint = hint.replace("`vaultyard ", &format!("`vaultyard --environment {environment} "));
+        let hint = map_commands(&hint, |it| format!("vaultyard --environment {environment} {it}"));
         for line in table.lines().chain(hint.lines()) {
             self.progress.say(format!("  {environment}: {line}"));
         }
@@ -74,9 +75,9 @@ fn approvals(
     let tally = context.folder.tally(environment, &context.release, context.clock.now())?;
     let approvals = match tally.rejections.first() {
         Some(rejection) => Err(format!("{} has rejected the release", rejection.principal)),
-        None => tally.approvals,
+        None => tally.approvals.map_err(|it| it.to_string()),
     };
-    let approvals = approvals.map_err(|missing| refused(PipelineError::Command(missing)))?;
+    let approvals = approvals.map_err(|missing| PipelineError::Command(missing).refused())?;
     Ok((approvals.into_iter().map(Approved::from).collect(), tally.exception))
 }
 

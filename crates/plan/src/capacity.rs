@@ -2,7 +2,7 @@
 
 use vaultyard_model::bytes::Rounded;
 use vaultyard_model::observed::Observed;
-use vaultyard_model::status::{Condition, ServerStatus};
+use vaultyard_model::status::{Condition, ConditionType, Remedy, ServerStatus};
 use vaultyard_model::storage::StorageUsage;
 
 /// The advisory limit, above which servers log warnings (OpenBao, "Limits and maximums", "Lease limits";
@@ -49,7 +49,11 @@ fn judge(servers: &[Measured<'_>]) -> Option<Condition> {
         Some(reason) => (*reason, messages.join("; ")),
         None => ("Sufficient", "storage, leases and tokens are within their limits".to_owned()),
     };
-    Some(Condition { kind: "WithinCapacity", holds: reasons.is_empty(), reason, message })
+    let remedy = servers.iter().find_map(much_reclaimable).map(|_| Remedy::Compact);
+    Some(
+        Condition::new(ConditionType::WithinCapacity, reasons.is_empty(), reason, message)
+            .with_remedy(remedy),
+    )
 }
 
 /// A server that receives a snapshot writes a second database next to its own.

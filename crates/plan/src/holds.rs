@@ -7,18 +7,12 @@ use std::fmt;
 
 use jiff::Timestamp;
 use vaultyard_model::ServerName;
-use vaultyard_model::status::{Condition, Phase, Role, Status};
+use vaultyard_model::status::{Condition, ConditionType, Phase, Remedy, Role, Status};
 
 use crate::reconcilers::{Reports, UNSEALER};
 
-/// The type of the condition that is present while the cluster is sealed.
-pub const SEALED: &str = "Sealed";
-/// The reason of that condition once every server is known to be sealed.
+/// The reason of the condition `Sealed` once every server is known to be sealed.
 pub const ALL_SEALED: &str = "AllServers";
-/// The type of the condition that is present during a pause.
-pub const PAUSED: &str = "Paused";
-/// The type of the condition that reports a server that Vaultyard unsealed after it was sealed externally.
-pub const SEAL_UNDONE: &str = "SealUndone";
 
 /// An operator's request. One that was written by hand may lack any field.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -89,8 +83,10 @@ impl Holds {
         if let Some(why) = self.why_sealed() {
             show_seal(status, why, is_stopped);
         }
-        let paused =
-            |message| Condition { kind: PAUSED, holds: true, reason: "Requested", message };
+        let paused = |message| {
+            Condition::new(ConditionType::Paused, true, "Requested", message)
+                .with_remedy(Remedy::Resume)
+        };
         status.conditions.extend(self.why_paused(now).map(paused));
     }
 }
@@ -115,13 +111,9 @@ fn show_seal(status: &mut Status, why: String, is_stopped: impl Fn(&ServerName) 
     status.phase = Phase::Degraded;
     status.controllers.clear();
     status.conditions = vec![
-        Condition {
-            kind: "Ready",
-            holds: false,
-            reason: status.phase.as_str(),
-            message: message.clone(),
-        },
-        Condition { kind: SEALED, holds: true, reason, message: message.clone() },
+        Condition::new(ConditionType::Ready, false, status.phase.as_str(), message.clone()),
+        Condition::new(ConditionType::Sealed, true, reason, message.clone())
+            .with_remedy(Remedy::Unseal),
     ];
     status.reason = message;
 }
@@ -129,14 +121,16 @@ fn show_seal(status: &mut Status, why: String, is_stopped: impl Fn(&ServerName) 
 /// Returns the condition for the external seals that the unsealers have recently undone.
 pub(crate) fn seal_undone(reports: &Reports) -> Option<Condition> {
     let undone: Vec<_> = reports.found(&UNSEALER).collect();
-    (!undone.is_empty()).then(|| Condition {
-        kind: SEAL_UNDONE,
-        holds: true,
-        reason: "SealedExternally",
-        message: format!(
-            "{}; to keep the cluster sealed, run `vaultyard seal --reason TEXT`",
-            undone.join("; ")
-        ),
+    (!undone.is_empty()).then(|| {
+        Condition::new(
+            ConditionType::SealUndone,
+            true,
+            "SealedExternally",
+            format!(
+                "{}; to keep the cluster sealed, run `vaultyard seal --reason TEXT`",
+                undone.join("; ")
+            ),
+        )
     })
 }
 
@@ -207,7 +201,10 @@ mod tests {
         assert_eq!(status, healthy());
         holds.show(&mut status, at(59), |_| false);
         let paused = status.conditions.pop().unwrap();
-        assert!(paused.kind == PAUSED && paused.message.contains("until 1970-01-01T00:01:00Z"));
+        assert!(
+            paused.kind == ConditionType::Paused
+                && paused.message.contains("until 1970-01-01T00:01:00Z")
+        );
         assert_eq!(status, healthy());
     }
 }

@@ -22,6 +22,31 @@ pub enum Response {
     Refuse,
 }
 
+/// A state in which an operation may be unsafe. Each is a column of the table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Hazard {
+    /// `vaultyard seal` is in effect.
+    Sealed,
+    /// The stored keys cannot unseal the current data.
+    UnusableKeys,
+    /// Quorum is lost.
+    LostQuorum,
+    /// A server's disk is nearly full.
+    FullDisk,
+    /// A server's volume is deleted as soon as its pod is.
+    TerminatingVolume,
+    /// Servers are being replaced.
+    Rollout,
+    /// Another operation holds the cluster's lock.
+    Locked,
+}
+
+impl Hazard {
+    /// The hazards that are read from the status.
+    pub const IN_STATUS: [Self; 4] =
+        [Self::LostQuorum, Self::FullDisk, Self::TerminatingVolume, Self::Rollout];
+}
+
 /// One row of the table.
 #[derive(Debug, Clone, Copy)]
 pub struct Preconditions {
@@ -29,15 +54,15 @@ pub struct Preconditions {
     pub command: &'static str,
     /// The response to protection.
     pub approval: Approval,
-    /// The response to `vaultyard seal`.
-    pub if_sealed: Response,
-    /// The response to stored keys that cannot unseal the current data.
-    pub without_keys: Response,
+    /// The response to each [`Hazard`], in the order of their declaration.
+    pub responses: [Response; 7],
 }
 
 /// Declares the enum and the table together, so that no operation can lack its row.
 macro_rules! operations {
-    ($($name:ident: $command:literal, $if_sealed:ident, $without_keys:ident, $approval:expr;)*) => {
+    (@ -) => { Response::Proceed };
+    (@ $response:ident) => { Response::$response };
+    ($($name:ident: $command:literal, $approval:expr, [$($response:tt)*];)*) => {
         /// An operation on an existing cluster.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum Operation {
@@ -55,8 +80,7 @@ macro_rules! operations {
                     $(Self::$name => Preconditions {
                         command: $command,
                         approval: $approval,
-                        if_sealed: Response::$if_sealed,
-                        without_keys: Response::$without_keys,
+                        responses: [$(operations!(@ $response)),*],
                     },)*
                 }
             }
@@ -64,37 +88,90 @@ macro_rules! operations {
     };
 }
 
+impl Operation {
+    /// Returns what the operation does in a hazard.
+    pub fn response(self, hazard: Hazard) -> Response {
+        self.preconditions().responses[hazard as usize]
+    }
+
+    /// Returns the first of these hazards in which a reconciler must not continue the operation.
+    pub fn first_obstacle<T>(self, hazards: impl IntoIterator<Item = (Hazard, T)>) -> Option<T> {
+        let blocks = |hazard| matches!(self.response(hazard), Response::Wait | Response::Refuse);
+        hazards.into_iter().find_map(|(hazard, detail)| blocks(hazard).then_some(detail))
+    }
+
+    /// Returns whether the operation takes the cluster's lock.
+    pub fn is_exclusive(self) -> bool {
+        self.response(Hazard::Locked) == Response::Refuse
+    }
+}
+
 const EMERGENCY: &str = "an emergency cannot wait for an approval";
 const KEY_HOLDER: &str = "it needs access to the unseal keys, which already gives full control";
 const READS: &str = "it changes no data";
 
 operations! {
-    //                command                    sealed   no keys  approval
-    Apply:            "apply",                   Refuse,  Wait,    Required;
-    RollBack:         "rollback --restore",      Refuse,  Proceed, Required;
-    ApplySettings:    "settings apply",          Refuse,  Proceed, Required;
-    LogIn:            "login",                   Refuse,  Proceed, Exempt("the server audits what the token does");
-    Restart:          "restart",                 Proceed, Refuse,  Exempt("the servers keep running");
-    Stop:             "down",                    Proceed, Warn,    Exempt(EMERGENCY);
-    Destroy:          "destroy",                 Proceed, Proceed, Required;
-    Seal:             "seal",                    Proceed, Warn,    Exempt(EMERGENCY);
-    Unseal:           "unseal",                  Proceed, Proceed, Required;
-    Pause:            "pause",                   Proceed, Proceed, Exempt(EMERGENCY);
-    Resume:           "resume",                  Proceed, Proceed, Exempt("it returns to the approved state");
-    Recover:          "recover",                 Refuse,  Refuse,  Required;
-    Replace:          "replace",                 Refuse,  Refuse,  Required;
-    Compact:          "compact",                 Refuse,  Refuse,  Required;
-    TakeSnapshot:     "snapshot take",           Refuse,  Proceed, Exempt(READS);
-    VerifySnapshot:   "snapshot verify",         Proceed, Proceed, Exempt(READS);
-    OpenSnapshot:     "snapshot open",           Proceed, Proceed, Required;
-    RestoreSnapshot:  "snapshot restore",        Refuse,  Proceed, Required;
-    RestoreSecrets:   "snapshot restore --path", Refuse,  Proceed, Required;
-    ImportSnapshot:   "snapshot import",         Proceed, Proceed, Exempt("it refuses a cluster that has data");
-    DeleteSnapshot:   "snapshot delete",         Proceed, Proceed, Required;
-    Rekey:            "keys rekey",              Refuse,  Proceed, Required;
-    Rewrap:           "keys rewrap",             Refuse,  Refuse,  Exempt("it uses the encryption of the approved document");
-    AdoptKeys:        "keys adopt",              Proceed, Proceed, Exempt(KEY_HOLDER);
-    RepairLogin:      "keys repair-login",       Proceed, Proceed, Exempt(KEY_HOLDER);
-    GenerateRoot:     "keys generate-root",      Proceed, Proceed, Exempt(KEY_HOLDER);
-    RotateCa:         "certificates rotate-ca",  Proceed, Refuse,  Exempt("a compromised CA cannot wait for an approval");
+    //   sealed keys   quorum disk   volume rollout lock
+    Apply: "apply", Required,
+        [Refuse Wait   Wait   -      Wait   -      Refuse];
+    RollBack: "rollback --restore", Required,
+        [Refuse -      -      Refuse Refuse -      Refuse];
+    ApplySettings: "settings apply", Required,
+        [Refuse -      Refuse -      -      -      -];
+    LogIn: "login", Exempt("the server audits what the token does"),
+        [Refuse -      -      -      -      -      -];
+    Restart: "restart", Exempt("the servers keep running"),
+        [-      Refuse -      Refuse -      -      Refuse];
+    Stop: "down", Exempt(EMERGENCY),
+        [-      Warn   -      -      Warn   -      -];
+    Destroy: "destroy", Required,
+        [-      -      -      -      -      -      -];
+    Seal: "seal", Exempt(EMERGENCY),
+        [-      Warn   -      -      -      -      -];
+    Unseal: "unseal", Required,
+        [-      -      -      -      -      -      -];
+    RestoreSealed: "unseal --restore", Required,
+        [-      -      -      -      -      -      Refuse];
+    Pause: "pause", Exempt(EMERGENCY),
+        [-      -      -      -      -      -      -];
+    Resume: "resume", Exempt("it returns to the approved state"),
+        [-      -      -      -      -      -      -];
+    Recover: "recover", Required,
+        [Refuse Refuse -      -      -      -      Refuse];
+    DeleteCopies: "recover --delete-copies", Required,
+        [Refuse Refuse Refuse -      -      -      Refuse];
+    Replace: "replace", Required,
+        [Refuse Refuse Refuse -      -      -      Refuse];
+    Compact: "compact", Required,
+        [Refuse Refuse Refuse Refuse Refuse Refuse Refuse];
+    TakeSnapshot: "snapshot take", Exempt(READS),
+        [Refuse -      Refuse Warn   -      -      -];
+    VerifySnapshot: "snapshot verify", Exempt(READS),
+        [-      -      -      -      -      -      -];
+    OpenSnapshot: "snapshot open", Required,
+        [-      -      -      -      -      -      -];
+    RestoreSnapshot: "snapshot restore", Required,
+        [Refuse -      -      Refuse -      Refuse Refuse];
+    RestoreSecrets: "snapshot restore --path", Required,
+        [Refuse -      Refuse -      -      -      Refuse];
+    ImportSnapshot: "snapshot import", Exempt("it refuses a cluster that has data"),
+        [-      -      -      -      -      -      -];
+    DeleteSnapshot: "snapshot delete", Required,
+        [-      -      -      -      -      -      Refuse];
+    Rekey: "keys rekey", Required,
+        [Refuse -      Refuse Refuse -      Refuse Refuse];
+    Rewrap: "keys rewrap", Exempt("it uses the encryption of the approved document"),
+        [Refuse Refuse Refuse -      -      Refuse Refuse];
+    AdoptKeys: "keys adopt", Exempt(KEY_HOLDER),
+        [-      -      -      -      -      -      -];
+    RepairLogin: "keys repair-login", Exempt(KEY_HOLDER),
+        [-      -      Refuse -      -      -      Refuse];
+    GenerateRoot: "keys generate-root", Exempt(KEY_HOLDER),
+        [-      -      Refuse -      -      -      -];
+    RotateCa: "certificates rotate-ca", Exempt("a compromised CA cannot wait for an approval"),
+        [-      Refuse -      Refuse -      -      Refuse];
+    RenewCertificate: "certificates renew", Exempt("it uses the issuer of the approved document"),
+        [-      -      -      -      -      -      -];
+    ApproveDnsDeletions: "dns approve", Exempt("it completes a change that was already accepted"),
+        [-      -      -      -      -      -      -];
 }

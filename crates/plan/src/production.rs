@@ -4,7 +4,7 @@ use std::fmt;
 
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{Encryption, Seal, Store};
-use vaultyard_model::status::Condition;
+use vaultyard_model::status::{Condition, ConditionType};
 
 use crate::versions;
 
@@ -123,17 +123,17 @@ fn is_open_to_the_pod(cluster: &Cluster) -> bool {
 
 /// Returns the `ProductionReady` condition for these gaps.
 pub(crate) fn condition(gaps: &[Gap]) -> Condition {
-    let kind = "ProductionReady";
+    let kind = ConditionType::ProductionReady;
     if gaps.is_empty() {
         let message = "no known issue prevents production use".to_owned();
-        return Condition { kind, holds: true, reason: "NothingLacks", message };
+        return Condition::new(kind, true, "NothingLacks", message);
     }
     let gaps: Vec<_> = gaps.iter().map(Gap::to_string).collect();
     let message = format!(
         "for evaluation only: {}; run `vaultyard check --production` for details",
         gaps.join(", ")
     );
-    Condition { kind, holds: false, reason: "Lacks", message }
+    Condition::new(kind, false, "Lacks", message)
 }
 
 #[cfg(test)]

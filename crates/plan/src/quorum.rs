@@ -3,16 +3,14 @@
 use std::fmt;
 use std::time::Duration;
 
-use vaultyard_model::status::{Condition, ServerStatus};
+use vaultyard_model::status::{Condition, ConditionType, Remedy, ServerStatus};
 
 /// How long quorum must be missing before it is reported as lost. Servers that restart together are back sooner.
 pub const LOST_AFTER: Duration = Duration::from_secs(10);
 /// The same for a cluster that is starting. Its first server may be the only voter, and still be loading its data.
 pub const LOST_AFTER_START: Duration = Duration::from_secs(30);
 
-/// The type of the condition that is present, and false, while quorum is lost.
-pub const CONDITION: &str = "Quorum";
-/// Its reason if too many servers have no usable data for quorum to return.
+/// The reason of the condition `Quorum` if too many servers have no usable data for quorum to return.
 pub const DATA_LOST: &str = "DataLost";
 
 /// What is known about a server's data.
@@ -123,7 +121,10 @@ impl Census {
             false => (DATA_LOST, remedy),
         };
         let message = format!("quorum lost ({self}); {remedy}");
-        self.is_lost().then_some(Condition { kind: CONDITION, holds: false, reason, message })
+        let action = self.survivor().map_or(Remedy::RestoreSnapshot, |_| Remedy::Recover);
+        self.is_lost().then(|| {
+            Condition::new(ConditionType::Quorum, false, reason, message).with_remedy(action)
+        })
     }
 }
 

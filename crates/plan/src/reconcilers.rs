@@ -6,6 +6,7 @@ mod reports;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::{DnsProvider, Issuer};
 use vaultyard_model::port::reconciler::Waiting;
+use vaultyard_model::status::{ConditionType, Remedy};
 
 pub use reports::Reports;
 
@@ -45,7 +46,7 @@ pub enum ReportScope {
 #[derive(Debug)]
 pub struct Shown {
     /// The condition type.
-    pub kind: &'static str,
+    pub kind: ConditionType,
     /// The reason and message when healthy.
     pub holds: (&'static str, &'static str),
     /// The reason while the reconciler is waiting, and when it needs an operator.
@@ -53,6 +54,14 @@ pub struct Shown {
 }
 
 impl Shown {
+    pub(crate) fn remedy(&self, waiting: &Waiting) -> Option<Remedy> {
+        match self.kind {
+            ConditionType::KeysKept => Some(Remedy::RestoreKeys),
+            ConditionType::RolledOut if waiting.stuck => Some(Remedy::ResumeRollout),
+            _ => None,
+        }
+    }
+
     pub(crate) fn reason(&self, waiting: &Waiting) -> &'static str {
         self.waits[usize::from(waiting.stuck)]
     }
@@ -75,7 +84,7 @@ macro_rules! reconciler_table {
         /// Keeps logins with service accounts working, on Kubernetes.
         LOGINS = Row {
             condition: Some(Shown {
-                kind: "ServiceAccountLogins",
+                kind: ConditionType::ServiceAccountLogins,
                 holds: ("Proven", "a login with a service account works"),
                 waits: ["Refused"; 2],
             }),
@@ -85,7 +94,7 @@ macro_rules! reconciler_table {
         KEY_CHECK = Row {
             trusted: true,
             condition: Some(Shown {
-                kind: "KeysKept",
+                kind: ConditionType::KeysKept,
                 holds: ("Readable", "the keys are in their store and can be decrypted"),
                 waits: ["Lost"; 2],
             }),
@@ -96,7 +105,7 @@ macro_rules! reconciler_table {
             trusted: true,
             quiet: true,
             condition: Some(Shown {
-                kind: "StoresOwned",
+                kind: ConditionType::StoresOwned,
                 holds: ("Owned", "no other cluster owns a store of this one"),
                 waits: ["Unknown", "Foreign"],
             }),
@@ -109,7 +118,7 @@ macro_rules! reconciler_table {
             trusted: true,
             quiet: true,
             condition: Some(Shown {
-                kind: "CertificatesValid",
+                kind: ConditionType::CertificatesValid,
                 holds: ("Valid", "no certificate or CA is about to expire"),
                 waits: ["Expiring", "Expired"],
             }),
@@ -119,7 +128,7 @@ macro_rules! reconciler_table {
         PUBLIC_CERTIFICATE = Row {
             wanted: |cluster| !matches!(cluster.certificates.public, Issuer::PrivateCa(_)),
             condition: Some(Shown {
-                kind: "PublicCertificate",
+                kind: ConditionType::PublicCertificate,
                 holds: ("Served", "the certificate is served to clients that connect by host name"),
                 waits: ["NotServed", "Refused"],
             }),
@@ -129,7 +138,7 @@ macro_rules! reconciler_table {
         NAMES = Row {
             wanted: |cluster| cluster.dns.provider != DnsProvider::Embedded,
             condition: Some(Shown {
-                kind: "NamesPublished",
+                kind: ConditionType::NamesPublished,
                 holds: ("Answered", "every authoritative server returns the desired records"),
                 waits: ["NotAnswered", "Refused"],
             }),
@@ -139,7 +148,7 @@ macro_rules! reconciler_table {
         REACHABILITY = Row {
             wanted: |cluster| cluster.ingress.front.is_some(),
             condition: Some(Shown {
-                kind: "Reachable",
+                kind: ConditionType::Reachable,
                 holds: ("LeaderResponds", "a request for the host name reaches the leader"),
                 waits: ["Unreachable", "Forbidden"],
             }),
@@ -148,7 +157,7 @@ macro_rules! reconciler_table {
         /// Replaces servers that do not match the document.
         ROLLOUT = Row {
             condition: Some(Shown {
-                kind: "RolledOut",
+                kind: ConditionType::RolledOut,
                 holds: ("Complete", "every server matches the document"),
                 waits: ["Progressing", "Frozen"],
             }),
@@ -158,7 +167,7 @@ macro_rules! reconciler_table {
         PLUGINS = Row {
             quiet: true,
             condition: Some(Shown {
-                kind: "PluginsRunning",
+                kind: ConditionType::PluginsRunning,
                 holds: ("AsDeclared", "the plugin catalog and mounts match the document"),
                 waits: ["Progressing", "Failed"],
             }),
@@ -174,7 +183,7 @@ macro_rules! reconciler_table {
         RESTORE_TEST = Row {
             wanted: |cluster| cluster.snapshots.restore_test.is_some(),
             condition: Some(Shown {
-                kind: "SnapshotRestored",
+                kind: ConditionType::SnapshotRestored,
                 holds: ("Proven", "a snapshot was restored and its data was read"),
                 waits: ["NotProven"; 2],
             }),
@@ -184,7 +193,7 @@ macro_rules! reconciler_table {
         IMAGE_POLICY = Row {
             wanted: |cluster| cluster.images.policy.is_some(),
             condition: Some(Shown {
-                kind: "ImagesAllowed",
+                kind: ConditionType::ImagesAllowed,
                 holds: ("Allowed", "the policy allows the running images"),
                 waits: ["NotKnown", "Refused"],
             }),
@@ -196,7 +205,7 @@ macro_rules! reconciler_table {
             trusted: true,
             quiet: true,
             condition: Some(Shown {
-                kind: "SettingsInSync",
+                kind: ConditionType::SettingsInSync,
                 holds: ("InSync", "the cluster matches the settings that were last applied"),
                 waits: ["Unknown", "Drifted"],
             }),
@@ -207,7 +216,7 @@ macro_rules! reconciler_table {
             trusted: true,
             quiet: true,
             condition: Some(Shown {
-                kind: "AuditDelivered",
+                kind: ConditionType::AuditDelivered,
                 holds: ("Delivered", "every audit device receives the audit log"),
                 waits: ["Failing", "EntriesLost"],
             }),

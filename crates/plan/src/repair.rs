@@ -25,6 +25,8 @@ pub enum RepairStep {
     Wipe,
     /// Restart the leader while the proxies hold requests.
     HandOver,
+    /// Delete the data that recoveries have copied or moved aside.
+    DeleteCopies,
 }
 
 impl RepairStep {
@@ -37,6 +39,7 @@ impl RepairStep {
             Self::TrimLog => "trim-log",
             Self::Wipe => "wipe",
             Self::HandOver => "hand-over",
+            Self::DeleteCopies => "delete-copies",
         }
     }
 
@@ -47,7 +50,11 @@ impl RepairStep {
 
     /// Returns the operation whose preconditions apply.
     pub fn operation(self) -> Operation {
-        if self.needs_leader() { Operation::Compact } else { Operation::Recover }
+        match self {
+            Self::DeleteCopies => Operation::DeleteCopies,
+            Self::TrimLog | Self::Wipe | Self::HandOver => Operation::Compact,
+            Self::Copy | Self::Fence | Self::Promote => Operation::Recover,
+        }
     }
 
     /// Checks that the step is safe on `server` now.
@@ -62,6 +69,9 @@ impl RepairStep {
     ) -> Result<(), String> {
         let mut others = seen.servers.iter().filter(|(other, _)| *other != server);
         match (self, seen.leader()) {
+            (Self::DeleteCopies, leader) => {
+                leader.map(drop).ok_or_else(|| "there is no leader".to_owned())
+            }
             (Self::HandOver, _) => match hand_over(seen, server, version) {
                 HandOver::To(_) => Ok(()),
                 HandOver::NotYet(why) => Err(why.to_owned()),

@@ -1,5 +1,7 @@
 //! Computes a cluster's phase, the reason for it, and its conditions.
 
+mod remedy;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -9,18 +11,16 @@ use vaultyard_model::layout::Site;
 use vaultyard_model::observed::{Observed, Probe, ServerSeen, State};
 use vaultyard_model::port::reconciler::Waiting;
 use vaultyard_model::status::{
-    CertificateStatus, Condition, ControllerStatus, Phase, Role, ServerStatus, Status,
+    CertificateStatus, Condition, ConditionType, ControllerStatus, Phase, Role, ServerStatus,
+    Status,
 };
 use vaultyard_model::{Cluster, ServerName};
 
-use crate::capacity;
 use crate::health_issue::{self, ExitText, HealthIssue};
 use crate::history::History;
-use crate::production;
 use crate::quorum::{self, Census, Member};
 use crate::reconcilers::{self, Reports};
-use crate::versions;
-use crate::watchdog;
+use crate::{capacity, production, versions, watchdog};
 
 /// The inputs to a status.
 pub struct Input<'a> {
@@ -286,42 +286,35 @@ fn nothing_answers(seen: &Observed) -> bool {
 }
 
 fn root_token_revoked(input: &Input<'_>) -> Condition {
-    let kind = "RootTokenRevoked";
+    let kind = ConditionType::RootTokenRevoked;
     match (input.reconcilers.lacks(&reconcilers::ACCESS), input.root_token) {
-        (Some(waiting), _) => {
-            Condition { kind, holds: false, reason: "Pending", message: waiting.reason }
-        }
-        (None, Some(living)) => {
-            Condition { kind, holds: false, reason: "Generated", message: living.to_owned() }
-        }
-        (None, None) => Condition {
+        (Some(waiting), _) => Condition::new(kind, false, "Pending", waiting.reason),
+        (None, Some(living)) => Condition::new(kind, false, "Generated", living.to_owned()),
+        (None, None) => Condition::new(
             kind,
-            holds: true,
-            reason: "Revoked",
-            message: "logins work and no token has the root policy".to_owned(),
-        },
+            true,
+            "Revoked",
+            "logins work and no token has the root policy".to_owned(),
+        ),
     }
 }
 
 fn conditions(phase: Phase, why: &str, input: &Input<'_>) -> Vec<Condition> {
-    let mut all = vec![Condition {
-        kind: "Ready",
-        holds: phase == Phase::Ready,
-        reason: phase.as_str(),
-        message: why.to_owned(),
-    }];
+    let mut all = vec![
+        Condition::new(ConditionType::Ready, phase == Phase::Ready, phase.as_str(), why.to_owned())
+            .with_remedy(remedy::for_servers(input)),
+    ];
     all.push(root_token_revoked(input));
     all.extend(input.reconcilers.conditions());
     all.extend(crate::holds::seal_undone(input.reconcilers));
     if input.key_beside_data {
-        all.push(Condition {
-            kind: "KeyBesideData",
-            holds: true,
-            reason: "LocalEncryption",
-            message:
-                "key stored with data (evaluation only): a copy of this disk can unseal the cluster"
-                    .to_owned(),
-        });
+        all.push(Condition::new(
+            ConditionType::KeyBesideData,
+            true,
+            "LocalEncryption",
+            "key stored with data (evaluation only): a copy of this disk can unseal the cluster"
+                .to_owned(),
+        ));
     }
     let zones: BTreeSet<_> = input.sites.iter().filter_map(|site| site.zone.as_ref()).collect();
     let known = production::ObservedFacts {
@@ -331,11 +324,13 @@ fn conditions(phase: Phase, why: &str, input: &Input<'_>) -> Vec<Condition> {
     };
     all.push(production::condition(&production::gaps(input.cluster, known)));
     let servers = &input.cluster.servers;
-    all.extend(versions::vulnerable(servers.software, &servers.version).map(|known| Condition {
-        kind: "KnownVulnerabilities",
-        holds: true,
-        reason: "MendedVersionIsOut",
-        message: known.to_string(),
+    all.extend(versions::vulnerable(servers.software, &servers.version).map(|known| {
+        Condition::new(
+            ConditionType::KnownVulnerabilities,
+            true,
+            "MendedVersionIsOut",
+            known.to_string(),
+        )
     }));
     all
 }

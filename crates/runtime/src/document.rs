@@ -6,7 +6,7 @@ use vaultyard_manifest::{BUILT_IN, Encoding, Target};
 use vaultyard_model::Cluster;
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input};
+use crate::failure::{Advice, Failure};
 
 /// A validated document and its source.
 #[derive(Clone)]
@@ -44,7 +44,7 @@ pub fn built_in(target: Target) -> Result<Document, Failure> {
 /// Reads a document from a file.
 pub fn from_file(path: &Path, target: Target) -> Result<Document, Failure> {
     let unreadable = |error: std::io::Error| {
-        bad_input(RuntimeError::Unreadable { file: path.to_owned(), error })
+        RuntimeError::Unreadable { file: path.to_owned(), error }.bad_input()
     };
     let bytes = std::fs::read(path).map_err(unreadable)?;
     let name = path.display().to_string();
@@ -52,8 +52,8 @@ pub fn from_file(path: &Path, target: Target) -> Result<Document, Failure> {
     match encoding.decode(&bytes) {
         Some(text) => Ok(Document { encoding, ..parse(&name, text, target)? }),
         None => match vaultyard_manifest::parse(&name, &bytes, target) {
-            Err(findings) => Err(bad_input(RuntimeError::Document(findings))),
-            Ok(_) => Err(bad_input(RuntimeError::NotText(name))),
+            Err(findings) => Err(RuntimeError::Document(findings).bad_input()),
+            Ok(_) => Err(RuntimeError::NotText(name).bad_input()),
         },
     }
 }
@@ -65,6 +65,6 @@ pub fn parse(name: &str, text: String, target: Target) -> Result<Document, Failu
             let (built_in, encoding) = (text == BUILT_IN, Encoding::Utf8);
             Ok(Document { cluster, text, encoding, built_in })
         }
-        Err(findings) => Err(bad_input(RuntimeError::Document(findings))),
+        Err(findings) => Err(RuntimeError::Document(findings).bad_input()),
     }
 }

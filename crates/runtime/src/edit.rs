@@ -10,7 +10,7 @@ use vaultyard_plan::versions::plugins_come_first;
 
 use crate::document::{self, Document};
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, cannot, failed};
+use crate::failure::{Advice, Failure, bad_input, cannot};
 
 /// A pending edit of a file, applied after the user confirms.
 pub struct Edit {
@@ -37,7 +37,7 @@ impl Edit {
     pub fn make(&self, text: &str) -> Result<(), Failure> {
         let present = std::fs::read(&self.file).map_err(cannot("read", &self.file))?;
         if present != self.encoding.encode(&self.before) {
-            return Err(failed(RuntimeError::ChangedMeanwhile(self.file.clone())));
+            return Err(RuntimeError::ChangedMeanwhile(self.file.clone()).failed());
         }
         self.write(text)
     }
@@ -100,7 +100,7 @@ pub fn plugins_first(
     // The new binary has the new version.
     let name = "the cluster's document";
     let read = vaultyard_manifest::overlaid((name, first.text.as_bytes()), None, target);
-    let mut text = read.map_err(|findings| bad_input(RuntimeError::Document(findings)))?.document;
+    let mut text = read.map_err(|findings| RuntimeError::Document(findings).bad_input())?.document;
     if let Some(servers) = text["spec"]["servers"].as_object_mut() {
         servers.remove("binary");
         let binary = old.servers.binary.as_ref();

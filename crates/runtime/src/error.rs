@@ -1,5 +1,7 @@
 //! Errors shared by both targets.
 
+pub mod advice;
+
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;

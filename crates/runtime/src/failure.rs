@@ -1,31 +1,18 @@
-//! [`Failure`], an error with a kind and an optional hint. Hints for typed errors and exit codes are produced in `cli`,
-//! which knows the commands.
+//! [`Failure`], an error with a kind and an optional hint.
 
 use std::error::Error;
 use std::fmt::{self, Display};
 use std::io;
 use std::path::Path;
-use std::sync::OnceLock;
 
 use rustix::io::Errno;
 use vaultyard_api::Refusal;
 use vaultyard_model::chain;
 
-/// A function that returns the hint for an error, if there is one.
-pub type Advice = fn(&(dyn Error + 'static)) -> Option<String>;
-
-static ADVICE: OnceLock<Advice> = OnceLock::new();
-
-/// Registers the source of hints, once at startup. Hints also appear in `status` and on the control socket.
-pub fn advise_by(advice: Advice) {
-    ADVICE.set(advice).ok();
-}
-
 /// A failed operation.
 pub struct Failure {
     kind: Kind,
     message: String,
-    cause: Option<Box<dyn Error + Send + Sync>>,
     hint: Option<String>,
 }
 
@@ -46,13 +33,13 @@ pub enum Kind {
 
 impl Failure {
     /// Creates a failure from an error and its chain of sources.
-    pub fn new(kind: Kind, error: impl Error + Send + Sync + 'static) -> Self {
-        Self { kind, message: chain(&error), cause: Some(Box::new(error)), hint: None }
+    pub fn new<Which>(kind: Kind, error: impl Error + Descriptive<Which> + 'static) -> Self {
+        Self::text(kind, chain(&error))
     }
 
     /// Creates a failure from a message.
     pub fn text(kind: Kind, message: impl Display) -> Self {
-        Self { kind, message: message.to_string(), cause: None, hint: None }
+        Self { kind, message: message.to_string(), hint: None }
     }
 
     /// Adds a hint.
@@ -68,8 +55,7 @@ impl Failure {
 
     /// Returns the hint, if there is one.
     pub fn what_to_do(&self) -> Option<String> {
-        let of_cause = || ADVICE.get()?(&**self.cause.as_ref()?);
-        self.hint.clone().or_else(of_cause)
+        self.hint.clone()
     }
 
     /// Returns the message and the hint on one line.
@@ -122,27 +108,52 @@ pub trait Descriptive<Which> {}
 
 impl<E: Error> Descriptive<()> for E {}
 
-/// Gives OS errors a second [`Descriptive`] impl, which makes type inference fail for them.
-pub(crate) enum Bare {}
+/// Gives OS errors and those with [`Advice`] a second [`Descriptive`] impl, which makes type inference fail for them.
+pub enum Bare {}
 
 impl Descriptive<Bare> for io::Error {}
 impl Descriptive<Bare> for Errno {}
+impl<E: Advice> Descriptive<Bare> for E {}
+
+/// An error that has its own hints. [`failed`] and the like would lose them, so they do not compile for it.
+pub trait Advice: Error + Sized + 'static {
+    /// Returns what the user can do.
+    fn advice(&self) -> Option<String>;
+
+    /// Converts the error, with its hint.
+    fn into_failure(self, kind: Kind) -> Failure {
+        Failure { kind, message: chain(&self), hint: self.advice() }
+    }
+
+    /// Converts the error to [`Kind::Failed`].
+    fn failed(self) -> Failure {
+        self.into_failure(Kind::Failed)
+    }
+
+    /// Converts the error to [`Kind::BadInput`].
+    fn bad_input(self) -> Failure {
+        self.into_failure(Kind::BadInput)
+    }
+
+    /// Converts the error to [`Kind::Refused`].
+    fn refused(self) -> Failure {
+        self.into_failure(Kind::Refused)
+    }
+}
 
 /// Wraps an error as [`Kind::Failed`]: `.map_err(failed)`.
-pub fn failed<E: Error + Descriptive<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
-    Failure::new(Kind::Failed, error)
+pub fn failed<E: Error + Descriptive<Which> + 'static, Which>(error: E) -> Failure {
+    Failure::new::<Which>(Kind::Failed, error)
 }
 
 /// Wraps an error as [`Kind::BadInput`].
-pub fn bad_input<E: Error + Descriptive<Which> + Send + Sync + 'static, Which>(
-    error: E,
-) -> Failure {
-    Failure::new(Kind::BadInput, error)
+pub fn bad_input<E: Error + Descriptive<Which> + 'static, Which>(error: E) -> Failure {
+    Failure::new::<Which>(Kind::BadInput, error)
 }
 
 /// Wraps an error as [`Kind::Refused`].
-pub fn refused<E: Error + Descriptive<Which> + Send + Sync + 'static, Which>(error: E) -> Failure {
-    Failure::new(Kind::Refused, error)
+pub fn refused<E: Error + Descriptive<Which> + 'static, Which>(error: E) -> Failure {
+    Failure::new::<Which>(Kind::Refused, error)
 }
 
 /// Wraps an OS error with the action and its object: `.map_err(cannot("read", &file))`.

@@ -16,7 +16,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, failed};
+use crate::failure::{Advice, Failure};
 use crate::system;
 
 /// Sends one request on a new connection and reads the whole response.
@@ -47,7 +47,7 @@ pub const NO_ROOM: Duration = Duration::from_millis(100);
 /// Listens on all addresses of this machine or pod. `whom` names the listener's purpose in errors.
 pub async fn listen_everywhere(port: u16, whom: &str) -> Result<TcpListener, Failure> {
     let (place, whom) = (format!("port {port}"), whom.to_owned());
-    let taken = |error| failed(RuntimeError::CannotListen { place, whom, error });
+    let taken = |error| RuntimeError::CannotListen { place, whom, error }.failed();
     TcpListener::bind(system::everywhere(port)).await.map_err(taken)
 }
 

@@ -25,7 +25,7 @@ use vaultyard_model::port::snapshots::SnapshotStore;
 
 use self::shut::Shut;
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, failed};
+use crate::failure::{Advice, Failure, bad_input, failed};
 use crate::system::{self, SystemRandom};
 
 /// The key store and the encryption of a cluster.
@@ -81,7 +81,7 @@ pub async fn store(store: &Store, own: &dyn Own) -> Result<Arc<dyn KeyStore>, Fa
 pub fn open_elsewhere(keys: &Keys) -> Result<Opened, Failure> {
     match (elsewhere(&keys.store)?, not_beside(&keys.encryption)?) {
         (Some(store), Some(encryption)) => Ok((store, encryption)),
-        _ => Err(bad_input(RuntimeError::KeysBesideCluster)),
+        _ => Err(RuntimeError::KeysBesideCluster.bad_input()),
     }
 }
 
@@ -256,7 +256,7 @@ fn address(variable: &str, read: fn(&str) -> Option<Web>) -> Result<Option<Web>,
     let Some(text) = system::variable(variable) else { return Ok(None) };
     let wrong = || {
         let (variable, text) = (variable.to_owned(), text.clone());
-        bad_input(RuntimeError::NoAddress { variable, text })
+        RuntimeError::NoAddress { variable, text }.bad_input()
     };
     read(&text).map(Some).ok_or_else(wrong)
 }

@@ -23,14 +23,14 @@ use tokio::sync::watch;
 use vaultyard_model::status::{Condition, Status};
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, failed};
+use crate::failure::{Advice, Failure};
 
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// Binds the metrics listener.
 pub async fn bind(address: SocketAddr) -> Result<TcpListener, Failure> {
     let (place, whom) = (address.to_string(), "metrics".to_owned());
-    let taken = |error| failed(RuntimeError::CannotListen { place, whom, error });
+    let taken = |error| RuntimeError::CannotListen { place, whom, error }.failed();
     TcpListener::bind(address).await.map_err(taken)
 }
 
@@ -53,7 +53,7 @@ impl Collector for Conditions {
             self.0.borrow().iter().flat_map(|status| &status.conditions)
         {
             let status = if *holds { "True" } else { "False" };
-            all.get_or_create(&Labels { r#type: kind, status, reason }).set(1);
+            all.get_or_create(&Labels { r#type: kind.name(), status, reason }).set(1);
         }
         let help = "The current status conditions of the cluster";
         all.encode(encoder.encode_descriptor("condition", help, None, MetricType::Gauge)?)
@@ -85,6 +85,7 @@ pub fn not_found() -> Response<Full<Bytes>> {
 #[cfg(test)]
 mod tests {
     use vaultyard_model::ClusterName;
+    use vaultyard_model::status::ConditionType;
     use vaultyard_model::status::Phase;
 
     use super::*;
@@ -101,7 +102,7 @@ mod tests {
                 address: String::new(),
                 servers: Vec::new(),
                 controllers: Vec::new(),
-                conditions: vec![Condition { kind: "RolledOut", holds, reason, message }],
+                conditions: vec![Condition::new(ConditionType::RolledOut, holds, reason, message)],
             })
         };
         let (status, seen) = watch::channel(None);

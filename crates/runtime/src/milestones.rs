@@ -1,6 +1,7 @@
 //! Derives startup milestones from successive statuses. Pure.
 
 use vaultyard_api::Status;
+use vaultyard_model::status::ConditionType;
 
 /// A startup step. Each is reported once, in this order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,7 +51,7 @@ pub fn passed(status: &Status) -> Vec<Milestone> {
     if let Some(leader) = status.leader() {
         all.push(Milestone::Leads(leader.to_owned()));
     }
-    let access = status.conditions.iter().find(|it| it.kind == "RootTokenRevoked");
+    let access = status.conditions.iter().find(|it| it.kind == ConditionType::RootTokenRevoked);
     if access.is_some_and(|condition| condition.status == "True") {
         all.push(Milestone::Access);
     }

@@ -26,7 +26,7 @@ use vaultyard_model::{Address, DnsName, Secret};
 use zeroize::Zeroizing;
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, failed};
+use crate::failure::{Advice, Failure, bad_input, failed};
 use crate::key_store;
 use crate::system::SystemRandom;
 
@@ -189,7 +189,7 @@ pub fn decode(bytes: &[u8]) -> String {
 }
 
 fn odd(path: &Path, what: &'static str) -> Failure {
-    bad_input(RuntimeError::UnusableFile { path: path.to_owned(), what })
+    RuntimeError::UnusableFile { path: path.to_owned(), what }.bad_input()
 }
 
 /// Reads the encryption key for ownership records from this file.

@@ -16,7 +16,7 @@ use vaultyard_model::cluster::Servers;
 use vaultyard_proxy::{Config, Ending, Handle, Metrics, Proxy, Serving};
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, cannot, failed};
+use crate::failure::{Advice, Failure, cannot, failed};
 use crate::system;
 
 /// Converts the statistics of held requests to their API form.
@@ -75,7 +75,7 @@ pub async fn start(parts: Parts) -> Result<RunningProxy, Failure> {
             serve(parts, handle_tx, stopped);
         })
         .map_err(cannot("start", "the proxy's thread"))?;
-    let ended = |_| failed(RuntimeError::ProxyEnded);
+    let ended = |_| RuntimeError::ProxyEnded.failed();
     let handle = handle_rx.await.map_err(ended)??;
     Ok(RunningProxy { handle, alive, stop, thread })
 }

@@ -18,7 +18,7 @@ use vaultyard_vault::verification::replay::{Replayed, with_tokens};
 
 use crate::document::{self, Document};
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, cannot, failed};
+use crate::failure::{Advice, Failure, cannot, failed};
 use crate::isolation::{engines_to_keep, without_http};
 use crate::progress::Progress;
 
@@ -70,7 +70,7 @@ pub fn copy_of(original: &Document, namespace: &str, target: Target) -> Result<D
     crate::snapshots::refuse_a_bucket(&original.cluster)?;
     let name = "the copy's document";
     let read = vaultyard_manifest::overlaid((name, original.text.as_bytes()), None, target);
-    let read = read.map_err(|findings| bad_input(RuntimeError::Document(findings)))?;
+    let read = read.map_err(|findings| RuntimeError::Document(findings).bad_input())?;
     let copy = declared(read.document, namespace, original.cluster.asked_seal());
     document::parse(name, format!("{copy:#}"), target)
 }

@@ -18,7 +18,7 @@ use vaultyard_model::{Cluster, Secret};
 use vaultyard_vault::Client;
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, failed};
+use crate::failure::{Advice, Failure, failed};
 use crate::snapshots::IN_PLACE;
 use crate::system::SystemClock;
 
@@ -31,7 +31,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// Refuses an import into a cluster with auto-unseal: it comes with unseal keys.
 pub fn refuse_a_seal(cluster: &Cluster) -> Result<(), Failure> {
-    cluster.seal.as_ref().map_or(Ok(()), |_| Err(bad_input(RuntimeError::Sealed)))
+    cluster.seal.as_ref().map_or(Ok(()), |_| Err(RuntimeError::Sealed.bad_input()))
 }
 
 /// Administrator access to a server whose data trusts an earlier CA that was since replaced or lost.
@@ -97,5 +97,5 @@ pub fn candidates(ring: &KeyRing, rekey: Option<u32>) -> Vec<&Keys> {
 }
 
 fn no_keys() -> Failure {
-    failed(RuntimeError::NoKeys)
+    RuntimeError::NoKeys.failed()
 }

@@ -9,7 +9,7 @@ use vaultyard_plan::versions::{self, NoRollback};
 
 use crate::document::Document;
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, refused};
+use crate::failure::{Advice, Failure};
 
 /// The state that a rollback restores.
 pub enum Back {
@@ -39,11 +39,11 @@ pub fn back(
 /// Returns the version that undoes the last version change.
 fn version_before(change: Option<&VersionChange>, declared: &Cluster) -> Result<Version, Failure> {
     let servers = &declared.servers;
-    let change = change.ok_or_else(|| bad_input(RuntimeError::NothingToUndo))?;
+    let change = change.ok_or_else(|| RuntimeError::NothingToUndo.bad_input())?;
     versions::rollback_path(servers.software, change, &servers.version).map_err(|why| match why {
         NoRollback::NotChanged { .. } | NoRollback::Forward { .. } => {
-            bad_input(RuntimeError::NoRollback(why))
+            RuntimeError::NoRollback(why).bad_input()
         }
-        NoRollback::Passed { .. } => refused(RuntimeError::NoRollback(why)),
+        NoRollback::Passed { .. } => RuntimeError::NoRollback(why).refused(),
     })
 }

@@ -23,7 +23,7 @@ use vaultyard_snapshots::verify::{Verified, VerifyError, verify};
 use vaultyard_vault::{Authorised, Client};
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, Kind, bad_input, failed};
+use crate::failure::{Advice, Failure, Kind, failed};
 use crate::system::SystemRandom;
 
 /// The number of chunks that can be buffered.
@@ -85,13 +85,13 @@ impl Moment {
 
 /// Parses a snapshot name from user input.
 pub fn named(text: &str) -> Result<Name, Failure> {
-    Name::parse(text).ok_or_else(|| bad_input(RuntimeError::NotASnapshot(text.to_owned())))
+    Name::parse(text).ok_or_else(|| RuntimeError::NotASnapshot(text.to_owned()).bad_input())
 }
 
 /// Rejects a cluster with bucket storage, which does not support snapshots.
 pub fn refuse_a_bucket(cluster: &Cluster) -> Result<(), Failure> {
     let Some(bucket) = &cluster.servers.bucket else { return Ok(()) };
-    Err(bad_input(RuntimeError::DataInBucket(bucket.to_string())))
+    Err(RuntimeError::DataInBucket(bucket.to_string()).bad_input())
 }
 
 /// Takes a snapshot and stores it in `repository`. `keys` identifies the keys that unseal its data.
@@ -183,7 +183,7 @@ pub async fn verify_restorable(
 
 /// Wraps a verification error.
 pub fn not_intact(error: VerifyError) -> Failure {
-    failed(RuntimeError::NotIntact(error))
+    RuntimeError::NotIntact(error).failed()
 }
 
 /// Returns the keys that unseal a snapshot from this rekey.
@@ -193,11 +193,12 @@ pub(crate) fn keys_of<'a>(
     rekey: Option<u32>,
 ) -> Result<&'a Keys, Failure> {
     ring.keys_for_rekey(rekey).ok_or_else(|| {
-        failed(RuntimeError::SnapshotWithoutKeys {
+        RuntimeError::SnapshotWithoutKeys {
             name: name.clone(),
             rekey: rekey.map_or("initialisation".to_owned(), |number| format!("rekey {number}")),
             lacks: ring.lacks().map(|why| why.to_string()),
-        })
+        }
+        .failed()
     })
 }
 
@@ -216,7 +217,7 @@ pub async fn put_in_place(
     } else {
         authorised.restore(pieces).await
     };
-    given.map_err(|error| failed(RuntimeError::NotTaken(error)))?;
+    given.map_err(|error| RuntimeError::NotTaken(error).failed())?;
     reading.await.map_err(failed)?;
     until_forgotten(authorised).await
 }
@@ -235,7 +236,7 @@ pub(crate) async fn until_forgotten(authorised: Authorised<'_>) -> Result<(), Fa
         }
         if last_busy.elapsed() >= IN_PLACE || began.elapsed() >= LONGEST_RESTORE {
             let late = RuntimeError::NotInPlace(Duration::from_secs(began.elapsed().as_secs()));
-            return Err(Failure::new(Kind::NotInTime, late));
+            return Err(late.into_failure(Kind::NotInTime));
         }
         tokio::time::sleep(PAUSE).await;
     }

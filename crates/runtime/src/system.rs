@@ -13,7 +13,7 @@ use vaultyard_model::port::clock::{Clock, Random};
 use vaultyard_target_local::Spawner;
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, cannot, failed};
+use crate::failure::{Advice, Failure, cannot};
 use crate::faults;
 
 /// The wall clock of this machine.
@@ -72,19 +72,7 @@ pub fn start_in_background(command: &mut Command) -> std::io::Result<Child> {
 
 /// Returns this executable's path at startup, or an error if it is unknown.
 pub fn own_program_or_refuse() -> Result<PathBuf, Failure> {
-    own_program().ok_or_else(|| failed(RuntimeError::NoOwnProgram))
-}
-
-/// Checks that the binary now at this executable's path can run.
-pub async fn own_program_runs() -> Result<(), Failure> {
-    let program = own_program_or_refuse()?;
-    let asked = tokio::process::Command::new(&program).arg("--version").output().await;
-    let why = match asked {
-        Ok(said) if said.status.success() => return Ok(()),
-        Ok(said) => said.status.to_string(),
-        Err(error) => error.to_string(),
-    };
-    Err(failed(RuntimeError::ProgramDoesNotRun { program, why }))
+    own_program().ok_or_else(|| RuntimeError::NoOwnProgram.failed())
 }
 
 /// Returns a command that runs the binary now at this executable's path with the same arguments.

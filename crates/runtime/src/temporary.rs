@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, cannot, failed};
+use crate::failure::{Advice, Failure, cannot};
 use crate::system;
 
 /// The name prefix of temporary directories.
@@ -47,7 +47,7 @@ impl TemporaryFolder {
             Ok(Self { folder, _held: held, _remover: None })
         });
         let place = place.to_owned();
-        made.map_err(|error| failed(RuntimeError::NoTemporaryFolder { place, error }))
+        made.map_err(|error| RuntimeError::NoTemporaryFolder { place, error }.failed())
     }
 
     /// Also removes the directory at once if this process is killed. A shell in its own process group waits for the

@@ -30,7 +30,7 @@ pub mod token_request;
 pub mod watch;
 
 pub use client::{Api, ConnectError};
-pub use error::{ApiError, Reason};
+pub use error::{ApiError, Reason, Refused};
 pub use kind::Kind;
 pub use reference::Reference;
 pub use secret::Data as SecretData;

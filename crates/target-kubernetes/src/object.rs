@@ -149,6 +149,12 @@ impl Api {
         self.merge(object, "", manager, patch).await
     }
 
+    /// Checks a merge patch with a server-side dry run.
+    pub async fn dry_run_change(&self, object: &Reference, patch: &Value) -> Result<(), ApiError> {
+        let body = Some((MERGE_PATCH, patch));
+        self.call(call("patch", object, Method::PATCH, "?dryRun=All", body)).await.map(drop)
+    }
+
     /// Updates an existing object, or the subresource in `ending`, with a merge patch (RFC 7396).
     /// A `metadata.resourceVersion` in the patch makes it a compare-and-swap.
     pub async fn merge(

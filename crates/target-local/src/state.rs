@@ -352,6 +352,7 @@ impl StateDirectory {
             paths.plugins(),
             paths.root().join(paths::PROTECTED),
             paths.root().join(paths::REPAIR_JOURNAL),
+            paths.root().join(paths::LOCK_HOLDER),
             paths.root().join(crate::fence::RECORD),
             paths.sealed(),
             paths.paused(),

@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-pub(crate) use vaultyard_admin::changes::state;
 use vaultyard_api::{Condition, Listed, Role, Server, Status};
 use vaultyard_model::bytes::Rounded;
 use vaultyard_model::duration::Short;
+use vaultyard_model::status::ConditionType;
 
 use super::{or_dash, table};
+
+pub(crate) use vaultyard_admin::changes::state;
 
 /// Formats the output of `vaultyard status`.
 pub fn show(status: &Status, now: Timestamp) -> String {
@@ -17,15 +19,19 @@ pub fn show(status: &Status, now: Timestamp) -> String {
         status.name, status.target, status.phase, status.reason, status.address
     );
     // `ProductionReady` already mentions the keys.
-    let whole = status.conditions.iter().any(|condition| condition.kind == "ProductionReady");
+    let whole =
+        status.conditions.iter().any(|condition| condition.kind == ConditionType::ProductionReady);
     let said = |condition: &&Condition| {
-        !(whole && condition.kind == "KeyBesideData") && condition.message != status.reason
+        !(whole && condition.kind == ConditionType::KeyBesideData)
+            && condition.message != status.reason
     };
     for condition in status.conditions.iter().filter(said).filter(|it| it.needs_attention()) {
         text.push_str(&format!("Note     {}\n", condition.message));
     }
-    let plugins =
-        status.conditions.iter().filter(|it| it.kind == "PluginsRunning" && !it.needs_attention());
+    let plugins = status
+        .conditions
+        .iter()
+        .filter(|it| it.kind == ConditionType::PluginsRunning && !it.needs_attention());
     for plugin in plugins.flat_map(|it| it.message.split("; ")) {
         text.push_str(&format!("Plugin   {plugin}\n"));
     }

@@ -46,6 +46,7 @@ fn server(index: usize, zones: usize) -> Server {
 
 fn ready(servers: usize, zones: usize) -> Status {
     let condition = |kind: &str, message: &str| Condition {
+        remedy: None,
         kind: kind.to_owned(),
         status: "True".to_owned(),
         reason: "Sample".to_owned(),

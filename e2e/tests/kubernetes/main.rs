@@ -36,6 +36,7 @@ mod recipes;
 mod recovery;
 mod repositories;
 mod safety;
+mod sequences;
 mod settings;
 mod soak;
 mod support_bundle;

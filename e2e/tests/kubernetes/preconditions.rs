@@ -41,4 +41,45 @@ fn no_server_is_stopped_in_another_namespace_without_its_keys_or_with_a_terminat
     let _ = cluster.kubectl(&["delete", "pvc", &format!("data-{server}"), "--wait=false"]);
     crate::keys::put(&cluster, &objects[1]);
     is_held("is terminating");
+    cluster.wait_for("the claim is reported", |it| it.holds("VolumesIntact") == Some(false));
+    let stopped = cluster.vaultyard(&["down"]);
+    assert!(stopped.stderr.contains("is terminating"), "{stopped:#?}");
+}
+
+#[test]
+fn a_volume_size_that_was_never_granted_can_be_taken_back() {
+    let _machines = Machines::shared();
+    let spec = |size| format!("  servers: {{replicas: 1, storage: {{raft: {{size: {size}}}}}}}\n");
+    let cluster = Kube::declared_up(&spec("1Gi"));
+    cluster.kubectl(&["create", "quota", "storage", "--hard=requests.storage=15Gi"]);
+    cluster.kubectl(&["wait", "quota/storage", "--for=jsonpath={.status.used}"]);
+    cluster.declare(&spec("200Gi"));
+    let refused = cluster.apply(&["--yes"]);
+    assert!(refused.code == Some(2) && refused.stderr.contains("exceeded quota"), "{refused:#?}");
+
+    let patch = r#"{"spec": {"servers": {"storage": {"raft": {"size": "200Gi"}}}}}"#;
+    cluster.kubectl(&["patch", "vaultcluster", cluster.name(), "--type=merge", "--patch", patch]);
+    cluster.wait_for("the quota is reported", |it| it.reason.contains("exceeded quota"));
+    cluster.declare(&spec("1Gi"));
+    cluster.apply(&["--yes", "--adopt"]).done();
+}
+
+#[test]
+fn no_proxy_runs_between_a_seal_and_the_end_of_its_restore() {
+    let _machines = Machines::shared();
+    let cluster = Kube::declared_up(SINGLE);
+    let (name, snapshot) = (cluster.name(), cluster.vaultyard(&["snapshot", "take"]).done());
+    let writing = cluster.start_writing();
+    writing.wait_for(3);
+    let journal = writing.stop();
+    cluster.vaultyard(&["pause", "--yes"]).done();
+    cluster.vaultyard(&["seal", "--reason", "break-in", "--yes", name]).done();
+    let mistyped = cluster.vaultyard(&["unseal", "--restore", "20200101T000000Z", "--yes", name]);
+    assert!(mistyped.stderr.contains("there is no snapshot"), "{mistyped:#?}");
+    cluster.wait_for("clients are blocked", |it| it.reason.contains("clients are blocked"));
+    assert_eq!(cluster.pods_of(name, "proxy").len(), 0);
+
+    cluster.vaultyard(&["unseal", "--restore", snapshot.trim(), "--yes", name]).done();
+    vaultyard_e2e::journal::provide(&cluster.access());
+    assert_eq!(cluster.faults_of(&journal).len(), journal.acknowledged());
 }

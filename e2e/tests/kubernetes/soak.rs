@@ -389,3 +389,8 @@ fn goes_on(cluster: &Kube, controller: &str, point: &str, object: &str) {
     let _ = cluster.wait_until_ready();
     println!("{point}: whole again after {:.1} s", began.elapsed().as_secs_f64());
 }
+
+#[test]
+fn random_operations_lose_no_write() {
+    crate::sequences::play();
+}

@@ -69,3 +69,36 @@ fn a_server_is_removed_only_after_its_audit_entries_are_delivered() {
     collector.wait_for("sys/mounts/marker");
     cluster.wait_for("scaled down", |_, it| it.is_ready() && it.servers.len() == 1);
 }
+
+#[test]
+fn a_restart_that_cannot_complete_leaves_the_proxy_and_the_server_running() {
+    let cluster = Cluster::single_server();
+    let (home, servers) = (cluster.home(), cluster.home().processes().servers());
+    home.shell("echo damaged > $VAULTYARD_STATE/pki/ca/servers.crt").done();
+    exits(&cluster, "restart", 5, "keeps running");
+    home.shell("eval \"$(vaultyard env)\"; bao status").done();
+    assert_eq!(home.processes().servers(), servers);
+}
+
+#[test]
+fn an_intruder_s_token_never_works_after_a_seal_on_a_full_disk_and_a_restore() {
+    let home = Home::new();
+    declare(&home, "servers: {replicas: 1}");
+    let disk = home.put_on_a_disk(&home.state(), 512);
+    let run = |line: &str| home.shell(&format!("exec 2>&1; {line}")).done();
+    run(&format!("vaultyard up --detach --address {}", home.address()));
+    run("vaultyard snapshot take > name; vaultyard login --print > token");
+    disk.fill();
+    run("vaultyard pause --yes --for 1h; vaultyard seal --reason break-in --yes vault");
+    disk.empty();
+    run("vaultyard unseal --restore $(cat name) --yes vault; vaultyard up --detach");
+    assert!(
+        run("eval \"$(vaultyard env)\"; ! BAO_TOKEN=$(cat token) bao token lookup").contains("403")
+    );
+
+    let evidence = home.state().join("servers/vault-0/data.before-recovery");
+    assert!(evidence.exists());
+    run("vaultyard recover --delete-copies --yes vault");
+    assert!(!evidence.exists());
+    assert!(run("vaultyard snapshot delete $(cat name) --yes vault").contains("the only one"));
+}

@@ -8,6 +8,7 @@ mod variants;
 
 use std::time::Duration;
 
+use vaultyard_e2e::sequences;
 use vaultyard_e2e::{Cluster, Home, binary, wait};
 use vaultyard_testkit::parts;
 
@@ -92,5 +93,12 @@ fn the_released_binary_is_upgraded_to_this_one_while_clients_write() {
 
 #[test]
 fn random_operations_lose_no_write() {
-    crate::sequences::random_operations_lose_no_write();
+    crate::sequences::play(&sequences::chosen(|seed| sequences::random(seed, 4, &[])));
+}
+
+/// `SEED` selects one of the 22 sequences that together have every pair.
+#[test]
+fn pairs_of_operations_lose_no_write() {
+    let all = sequences::pairs();
+    crate::sequences::play(&sequences::chosen(|seed| all[seed as usize % all.len()].clone()));
 }

@@ -27,10 +27,10 @@ pub(super) fn faults(content: &str, for_tests: bool) -> Vec<Fault> {
     faults
 }
 
-/// The crates below `admin`. They return typed errors, and their callers add the hints.
+/// The crates below `admin`. They return typed errors, which implement `Advice`.
 const BELOW_ADMIN: [&str; 3] = ["crates/runtime", "crates/daemon", "crates/controllers"];
 /// The code pattern of a hint, and the remedy.
-const HINT: (&str, &str) = (".hint(", "return a typed error, and add the hint in admin or cli");
+const HINT: (&str, &str) = (".hint(", "return a typed error, and add the hint to its `Advice`");
 /// The code pattern of an exit code, and the remedy.
 const EXIT_CODE: (&str, &str) = ("ExitCode", "return an error, and choose the exit code in cli");
 

@@ -107,7 +107,7 @@ async fn roll_out(
     let status = match until_ready(&handle, request, &release, &mut rollout, progress).await {
         Err(late) if late.kind() == Kind::NotInTime => {
             let hint = late.what_to_do().unwrap_or_default();
-            Err(wait::not_ready(request.timeout, &why_not_ready(api, names).await).hint(hint))
+            Err(wait::not_ready(request.timeout, &why_not_ready(api, cluster).await).hint(hint))
         }
         ready => ready,
     }?;
@@ -216,7 +216,7 @@ async fn not_followed(
     {
         return Ok(Some(why));
     }
-    if let Some(why) = volumes::pending(api, names).await.map_err(failed)? {
+    if let Some(why) = volumes::pending(api, cluster).await.map_err(failed)? {
         return Ok(Some(why));
     }
     Ok(connect::silence(api, names).await)
@@ -227,11 +227,12 @@ fn current(object: &Value) -> Option<api::Status> {
     VaultCluster::new(object).is_observed().then(|| declared::status(object)).flatten()
 }
 
-async fn why_not_ready(api: &Api, names: &Names) -> String {
+async fn why_not_ready(api: &Api, cluster: &Cluster) -> String {
+    let names = &Names::for_cluster(cluster);
     let object = ClusterObject::new(api.clone(), names).read().await;
     let status = object.ok().flatten().as_ref().and_then(declared::status);
     let more = match waiting::first(api, names).await {
-        None => volumes::pending(api, names).await.ok().flatten(),
+        None => volumes::pending(api, cluster).await.ok().flatten(),
         pods => pods,
     };
     match (status.map(|status| status.reason), more) {

@@ -8,6 +8,7 @@ pub mod facts;
 pub mod finding;
 pub mod findings;
 pub mod observe;
+mod quota;
 mod read;
 mod rights;
 pub mod service;

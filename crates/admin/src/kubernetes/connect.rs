@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use jiff::Timestamp;
 use serde_json::Value;
 use vaultyard_api as api;
-use vaultyard_controllers::declared;
-use vaultyard_controllers::declared::status;
+use vaultyard_controllers::declared::{self, status};
 use vaultyard_model::port::clock::Clock;
+use vaultyard_model::status::ConditionType;
 use vaultyard_model::{ClusterName, Namespace};
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::document::Document;
@@ -215,10 +215,11 @@ fn silent_since(since: Option<Timestamp>, operations: &str) -> String {
 /// Marks a status as stale. The servers keep their last observed state.
 fn outdated(status: api::Status, reason: String) -> api::Status {
     let ready = api::Condition {
-        kind: "Ready".into(),
+        kind: ConditionType::Ready.name().into(),
         status: "Unknown".into(),
         reason: "ControllerSilent".into(),
         message: reason.clone(),
+        remedy: None,
     };
     let others = status.conditions.into_iter().filter(|condition| condition.kind != ready.kind);
     let conditions = std::iter::once(ready.clone()).chain(others).collect();

@@ -69,14 +69,15 @@ pub(super) async fn recorded_reads(
         return Err(not_a_copy(copy.names.namespace()));
     }
     let leader = &until_leader(async || original.written_status().await).await?;
-    let reads = match exec::run(api, (names, leader.as_str()), &["reads"], None).await {
-        // Do not block the release that upgrades Vaultyard.
-        Err(failure) if failure.message().contains("unrecognized subcommand") => {
-            progress.done("no reads are replayed: the original runs an older Vaultyard");
-            Vec::new()
-        }
-        said => serde_json::from_slice(said?.expose()).map_err(failed)?,
-    };
+    let reads =
+        match exec::run_if_supported(api, (names, leader.as_str()), &["reads"], None).await? {
+            // Do not block the release that upgrades Vaultyard.
+            None => {
+                progress.done("no reads are replayed: the original runs an older Vaultyard");
+                Vec::new()
+            }
+            Some(output) => serde_json::from_slice(output.expose()).map_err(failed)?,
+        };
     let load = login::as_administrator(copy, async |client, login| {
         vaultyard_runtime::rehearsal::load(client.with_token(&login.token), reads).await
     });

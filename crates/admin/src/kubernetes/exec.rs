@@ -28,11 +28,37 @@ pub async fn run(
     words: &[&str],
     given: Option<File>,
 ) -> Result<Secret, Failure> {
+    run_if_supported(api, (names, server), words, given).await?.ok_or_else(|| unsupported(server))
+}
+
+/// Returns whether this error output means that the pod runs an older Vaultyard.
+pub(super) fn is_unsupported(errors: &str) -> bool {
+    errors.contains("unrecognized subcommand")
+}
+
+pub(super) fn unsupported(server: &str) -> Failure {
+    Failure::text(
+        Kind::Failed,
+        format!("cannot run the command on {server}: its pod runs an older Vaultyard"),
+    )
+    .hint("run `vaultyard up --target kubernetes` to upgrade it")
+}
+
+/// Like [`run`], but returns `None` if the pod's Vaultyard lacks the command.
+pub(super) async fn run_if_supported(
+    api: &Api,
+    (names, server): (&Names, &str),
+    words: &[&str],
+    given: Option<File>,
+) -> Result<Option<Secret>, Failure> {
     let pod = Reference::within(POD, names.namespace(), server);
     let command = [&["vaultyard", "controller"], words].concat();
     let ran = api.run_in(&pod, UNSEALER, &command, given).await.map_err(not_started)?;
     if ran.done {
-        return Ok(ran.said);
+        return Ok(Some(ran.said));
+    }
+    if is_unsupported(&ran.complaint) {
+        return Ok(None);
     }
     let why = ran.complaint.trim();
     let why = why.strip_prefix("Error: ").unwrap_or(why);

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use vaultyard_api::keys::{KEY_CHECK, KeyProblem};
 use vaultyard_controllers::holds;
 use vaultyard_plan::holds::Holds;
-use vaultyard_plan::operation::Operation;
+use vaultyard_plan::operation::{Hazard, Operation};
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::kind::POD;
 
@@ -12,11 +12,22 @@ use super::check::observe::seen;
 use super::connect::ClusterHandle;
 use super::held_requests::ask_pod;
 use super::{Kubernetes, protection};
-use crate::guard::reported_key_problem;
-use crate::{Caller, Guarded, Result};
+use crate::guard::{OperationLock, reported_key_problem};
+use crate::{Caller, ClusterAdmin, Guarded, Result};
 
 #[async_trait(?Send)]
 impl Guarded for ClusterHandle {
+    async fn hazards(&self) -> Vec<(Hazard, String)> {
+        self.status().await.map(|it| it.hazards()).unwrap_or_default()
+    }
+
+    async fn try_lock(
+        &self,
+        operation: Operation,
+    ) -> Result<Result<Box<dyn OperationLock>, String>> {
+        super::lock::try_lock(self, operation).await
+    }
+
     async fn check_approval(&self, operation: Operation) -> Result<()> {
         match operation {
             // `protection::change` compares the document with the approved one.
@@ -44,6 +55,17 @@ impl Guarded for ClusterHandle {
 
 #[async_trait(?Send)]
 impl Guarded for Kubernetes {
+    async fn hazards(&self) -> Vec<(Hazard, String)> {
+        self.status().await.map(|it| it.hazards()).unwrap_or_default()
+    }
+
+    async fn try_lock(
+        &self,
+        operation: Operation,
+    ) -> Result<Result<Box<dyn OperationLock>, String>> {
+        self.cluster().await?.try_lock(operation).await
+    }
+
     async fn check_approval(&self, operation: Operation) -> Result<()> {
         match (operation, self.caller) {
             (Operation::ApplySettings, Caller::Delivery) => Ok(()),

@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use vaultyard_api::holds::{LIFTED, encode};
-use vaultyard_api::object::annotation::{PAUSED, SEALED};
+use vaultyard_api::object::annotation::{CLIENTS_BLOCKED, PAUSED, SEALED};
 use vaultyard_api::{Phase, Status};
 use vaultyard_controllers::declared;
 use vaultyard_plan::holds::Hold;
@@ -10,10 +10,10 @@ use vaultyard_runtime::failure::{Failure, Kind};
 
 use super::Kubernetes;
 use crate::Result;
-use crate::holds::{HoldKind, HoldStore};
+use crate::holds::{HoldAdmin, HoldKind};
 
 #[async_trait(?Send)]
-impl HoldStore for Kubernetes {
+impl HoldAdmin for Kubernetes {
     async fn cluster_name(&self) -> Result<String> {
         Ok(self.cluster().await?.names.cluster().to_owned())
     }
@@ -22,7 +22,11 @@ impl HoldStore for Kubernetes {
         let (cluster, text) = (self.cluster().await?, hold.map(encode));
         match kind {
             HoldKind::Seal => {
-                cluster.annotate(SEALED, Some(text.as_deref().unwrap_or(LIFTED))).await
+                cluster.annotate(SEALED, Some(text.as_deref().unwrap_or(LIFTED))).await?;
+                if hold.is_none() {
+                    cluster.annotate(CLIENTS_BLOCKED, None).await?;
+                }
+                Ok(())
             }
             HoldKind::Pause => cluster.annotate(PAUSED, text.as_deref()).await,
         }

@@ -7,6 +7,7 @@ use vaultyard_delivery::identity::{Identity, Place};
 use vaultyard_delivery::release::Images;
 use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::Clock;
+use vaultyard_model::status::ConditionType;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::failure::failed;
 use vaultyard_runtime::system::SystemClock;
@@ -60,7 +61,7 @@ async fn activity(handle: &ClusterHandle, object: &Value) -> Activity {
     }
     let conditions = VaultCluster::new(object).status().conditions.into_option();
     let mut conditions = conditions.into_iter().flatten().filter_map(|it| it.into_option());
-    let ready = conditions.find(|it| it.condition.kind == "Ready");
+    let ready = conditions.find(|it| it.condition.kind == ConditionType::Ready);
     let since = ready.and_then(|it| it.last_transition_time.get()?.parse().ok());
     match handle.status().await {
         Ok(status) => Activity::Running { status: Box::new(status), since },

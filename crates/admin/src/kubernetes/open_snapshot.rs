@@ -106,10 +106,7 @@ fn exit_failure(server: &str, errors: &str) -> Failure {
     };
     match errors.split_once("Error: ") {
         Some((_, why)) => failure(why.trim()),
-        None if errors.contains("unrecognized subcommand") => {
-            failure("its pod runs an older Vaultyard")
-                .hint("run `vaultyard up --target kubernetes` to upgrade it")
-        }
+        None if super::exec::is_unsupported(errors) => super::exec::unsupported(server),
         None => failure("the connection to its pod was closed")
             .hint("it is safe to run the command again"),
     }

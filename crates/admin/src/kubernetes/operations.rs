@@ -2,25 +2,27 @@
 //! `VaultCluster`, and the result appears in its status.
 
 use std::pin::pin;
+use std::time::Duration;
 
 use futures_util::StreamExt;
 use jiff::SignedDuration;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
-use std::time::Duration;
 use tokio::time::timeout;
 use vaultyard_api::object::VaultCluster;
 use vaultyard_api::operation::{self, ASKED, Operation, Phase, WAITED_FOR, Work};
 use vaultyard_api::{Listed, Status};
 use vaultyard_controllers::declared::is_stopped;
 use vaultyard_model::port::clock::Clock;
+use vaultyard_model::status::ConditionType;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::snapshots::named;
 use vaultyard_runtime::system::SystemClock;
-use vaultyard_snapshots::folder::Name;
 
 use super::connect::{self, ClusterHandle};
 use crate::Guarded;
+use crate::snapshot_admin::unknown_snapshot;
 use crate::wait::refuse_rekey_unless;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -28,18 +30,14 @@ pub(super) const WHY: &str = "run `vaultyard why` to see what each server is wai
 /// The minimum difference between the timestamps of two requests.
 const MOMENT: SignedDuration = SignedDuration::from_millis(1);
 
-/// Returns the error for a snapshot that does not exist.
-pub fn unknown_snapshot(name: &Name) -> Failure {
-    Failure::text(Kind::BadInput, format!("there is no snapshot {name}"))
-        .hint("run `vaultyard snapshot list` to see the available snapshots")
-}
-
 impl ClusterHandle {
     /// Requires a complete rollout, because an older unsealer may not support every operation.
     pub async fn refuse_unless_rolled_out(&self) -> Result<(), Failure> {
         let status = self.status().await?;
-        let rolled_out =
-            status.conditions.iter().any(|it| it.kind == "RolledOut" && it.status == "True");
+        let rolled_out = status
+            .conditions
+            .iter()
+            .any(|it| it.kind == ConditionType::RolledOut && it.status == "True");
         refuse_rekey_unless(status.is_ready() && rolled_out, &status)
     }
 
@@ -76,6 +74,16 @@ impl ClusterHandle {
         let name = named(name)?;
         let found = all.into_iter().find(|found| found.name == name.to_string());
         found.ok_or_else(|| unknown_snapshot(&name))
+    }
+
+    /// Like [`Self::request`], with a typed result.
+    pub(super) async fn request_for<T: DeserializeOwned>(
+        &self,
+        work: Work,
+        doing: &str,
+        progress: &Progress,
+    ) -> Result<T, Failure> {
+        serde_json::from_value(self.request(work, doing, progress).await?).map_err(failed)
     }
 
     /// Requests an operation and waits for it. Returns its result.

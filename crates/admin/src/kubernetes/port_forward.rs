@@ -10,7 +10,7 @@ use tracing::debug;
 use vaultyard_model::layout::API_PORT;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::labels::{Component, selector};
-use vaultyard_runtime::failure::{Failure, cannot, failed, refused};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::pods::is_ready;
 use vaultyard_target_kubernetes::port_forward::PodConnection;
@@ -112,6 +112,20 @@ pub enum ForwardError {
     },
 }
 
+impl Advice for ForwardError {
+    fn advice(&self) -> Option<String> {
+        let advice = match self {
+            Self::NoProxy { .. } => {
+                "run `vaultyard status --target kubernetes` to check the cluster"
+            }
+            Self::Forbidden { .. } => {
+                "ask for a Role in that namespace with the rule {apiGroups: [\"\"], resources: [pods/portforward], verbs: [get, create]}"
+            }
+        };
+        Some(advice.to_owned())
+    }
+}
+
 /// Connects to the destination's pod, or else to the first proxy that accepts.
 async fn connect(Destination { api, names, pod }: &Destination) -> Result<PodConnection, Failure> {
     if let Some((pod, port)) = pod {
@@ -125,7 +139,7 @@ async fn connect(Destination { api, names, pod }: &Destination) -> Result<PodCon
         }
     }
     let (cluster, namespace) = (names.cluster().to_owned(), names.namespace().to_owned());
-    let none = || failed(ForwardError::NoProxy { cluster, namespace });
+    let none = || ForwardError::NoProxy { cluster, namespace }.failed();
     Err(last.map_or_else(none, |error| may_not(error, names)))
 }
 
@@ -133,7 +147,7 @@ async fn connect(Destination { api, names, pod }: &Destination) -> Result<PodCon
 fn may_not(error: ApiError, names: &Names) -> Failure {
     match &error.reason {
         Reason::Forbidden { .. } => {
-            refused(ForwardError::Forbidden { namespace: names.namespace().to_owned() })
+            ForwardError::Forbidden { namespace: names.namespace().to_owned() }.refused()
         }
         _ => failed(error),
     }

@@ -8,16 +8,16 @@ use vaultyard_api::object::VaultCluster;
 use vaultyard_api::object::annotation::REPAIR_JOURNAL;
 use vaultyard_api::operation::{self, ASKED, Work};
 use vaultyard_api::{Repair, Status};
+use vaultyard_controllers::volumes;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_plan::operation::Operation;
 use vaultyard_plan::quorum::Presence;
 use vaultyard_plan::repair::RepairStep;
-use vaultyard_render::kubernetes::server_pod::DATA;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::Reference;
-use vaultyard_target_kubernetes::kind::{POD, VOLUME_CLAIM};
+use vaultyard_target_kubernetes::kind::POD;
 
 use super::Kubernetes;
 use super::connect::ClusterHandle;
@@ -59,6 +59,19 @@ impl ServerAdmin for Kubernetes {
     async fn replace_storage(&self, server: &str, progress: &Progress) -> Result<()> {
         self.permit(Operation::Replace).await?;
         self.cluster().await?.delete_volume(server, progress).await
+    }
+
+    async fn report_unreachable(&self, progress: &Progress) {
+        let (Ok(ClusterHandle { api, names }), Ok(status)) =
+            (self.cluster().await, self.status().await)
+        else {
+            return;
+        };
+        for server in status.census().with(Presence::Unreachable).map(|it| &it.name) {
+            if let Some(node) = super::waiting::node_name(api, names, server).await {
+                progress.warn(format!("{server} does not respond; {}", lost_node_hint(&node)));
+            }
+        }
     }
 
     async fn journal(&self) -> Result<Option<String>> {
@@ -134,9 +147,7 @@ impl ClusterHandle {
     }
 
     async fn delete_volume(&self, server: &str, progress: &Progress) -> Result<()> {
-        let claim =
-            Reference::within(VOLUME_CLAIM, self.names.namespace(), &format!("{DATA}-{server}"));
-        delete_any(&self.api, &claim).await?;
+        delete_any(&self.api, &volumes::claim(&self.names, server)).await?;
         self.delete_pod(server, progress).await?;
         progress.done(format!("deleted the volume of {server}"));
         Ok(())
@@ -151,8 +162,7 @@ impl ClusterHandle {
         let Some(uid) = old["metadata"]["uid"].as_str() else { return Ok(()) };
         self.api.delete(&pod, uid).await.map_err(failed)?;
         let node = old["spec"]["nodeName"].as_str().unwrap_or_default();
-        let hint =
-            format!("if its node is lost, power the node off and run `kubectl delete node {node}`");
+        let hint = lost_node_hint(node);
         let deadline = Instant::now() + TERMINATION_TIMEOUT;
         let mut hint_at = Some(Instant::now() + HINT_DELAY);
         while read().await?["metadata"]["uid"] == uid {
@@ -176,4 +186,8 @@ impl ClusterHandle {
 fn unclaimed(object: &serde_json::Value) -> Option<jiff::Timestamp> {
     let claimed = operation::written(object).map(|it| it.asked);
     operation::asked(object).map(|it| it.asked).filter(|asked| claimed < Some(*asked))
+}
+
+fn lost_node_hint(node: &str) -> String {
+    format!("if its node is lost, power the node off and run `kubectl delete node {node}`")
 }

@@ -1,7 +1,8 @@
 //! Restores a snapshot on Kubernetes. Without quorum, every server is fenced first, and the cluster is then restored like
 //! one that has lost all its data.
 
-use vaultyard_api::operation::{WAITED_FOR, Work};
+use vaultyard_api::object::annotation::CLIENTS_BLOCKED;
+use vaultyard_api::operation::{TakenSnapshot, WAITED_FOR, Work};
 use vaultyard_api::{Listed, Status};
 use vaultyard_model::Version;
 use vaultyard_plan::operation::Operation;
@@ -88,6 +89,7 @@ pub(super) async fn restore(
     }
     back_up(found, progress).await?;
     found.request(Work::RestoreSnapshot { name }, "is restoring the snapshot", progress).await?;
+    found.annotate(CLIENTS_BLOCKED, None).await?;
     let next = async || found.poll().await;
     until_ready((WAITED_FOR.unsigned_abs(), WHY), progress, next, async |_: &Status| Ok(true))
         .await?;
@@ -99,8 +101,8 @@ pub(super) async fn restore(
 pub(super) async fn back_up(cluster: &ClusterHandle, progress: &Progress) -> Result<()> {
     if cluster.status().await?.leader().is_some() {
         let taken =
-            cluster.request(Work::TakeSnapshot, "is saving the current data", progress).await;
-        report_backup(taken.map(|it| it["name"].as_str().unwrap_or_default().to_owned()), progress);
+            cluster.request_for(Work::TakeSnapshot, "is saving the current data", progress).await;
+        report_backup(taken.map(|it: TakenSnapshot| it.name), progress);
     }
     Ok(())
 }

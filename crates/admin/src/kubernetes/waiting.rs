@@ -4,15 +4,14 @@ use serde_json::Value;
 use vaultyard_api as api;
 use vaultyard_api::Status;
 use vaultyard_controllers::rollout::NOT_CREATED;
-use vaultyard_render::kubernetes::Names;
-use vaultyard_render::kubernetes::controllers;
 use vaultyard_render::kubernetes::labels::INSTANCE;
 use vaultyard_render::kubernetes::server_pod::DATA;
-use vaultyard_target_kubernetes::Api;
-use vaultyard_target_kubernetes::kind::{EVENT, POD};
+use vaultyard_render::kubernetes::{Names, controllers};
+use vaultyard_target_kubernetes::kind::{EVENT, NODE, POD};
 use vaultyard_target_kubernetes::pods::{self, Waits};
+use vaultyard_target_kubernetes::{Api, Reference};
 
-/// Adds the API server's reason for refusing a pod to the status, if the user may read it.
+/// Adds to the status why a pod is refused, and which nodes are not ready, if the user may read that.
 pub(crate) async fn explained(api: &Api, names: &Names, mut status: Status) -> Status {
     let of_servers = |server: &api::Server| server.why.iter().any(|why| why == NOT_CREATED);
     if status.servers.iter().any(of_servers)
@@ -24,7 +23,27 @@ pub(crate) async fn explained(api: &Api, names: &Names, mut status: Status) -> S
         status.conditions.iter_mut().for_each(|condition| explain(&mut condition.message));
         status.servers.iter_mut().flat_map(|server| &mut server.why).for_each(explain);
     }
+    for server in status.servers.iter_mut().filter(|it| it.initialized.is_none()) {
+        server.why.extend(
+            unready_node(api, names, &server.name)
+                .await
+                .map(|it| format!("its node {it} is NotReady")),
+        );
+    }
     status
+}
+
+/// Returns the node of a server's pod.
+pub(super) async fn node_name(api: &Api, names: &Names, server: &str) -> Option<String> {
+    let pod = api.get(&Reference::within(POD, names.namespace(), server)).await.ok()??;
+    pod["spec"]["nodeName"].as_str().map(str::to_owned)
+}
+
+async fn unready_node(api: &Api, names: &Names, server: &str) -> Option<String> {
+    let name = node_name(api, names, server).await?;
+    let node = api.get(&Reference::within(NODE, "", &name)).await.ok()??;
+    let conditions = node["status"]["conditions"].as_array()?;
+    conditions.iter().any(|it| it["type"] == "Ready" && it["status"] != "True").then_some(name)
 }
 
 /// Returns what the first unready pod is waiting for. Controllers are checked before servers.

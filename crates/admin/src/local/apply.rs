@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use vaultyard_daemon::control::client::{Control, NotChanged};
+use vaultyard_daemon::control::client::NotChanged;
 use vaultyard_daemon::plugins;
 use vaultyard_daemon::program::{self, Program};
 use vaultyard_manifest::Target;
@@ -49,20 +49,23 @@ pub(super) async fn apply(
             .say(format!("Installing the plugins first, on {}:", first.cluster.servers.version));
         let mut first = ApplyRequest::new(first, request.images.clone(), request.timeout);
         first.snapshot = request.snapshot;
-        roll_out(&control, &first, reloads, progress).await?;
+        roll_out(local, &first, reloads, progress).await?;
         known.document = first.document;
         refuse_removed(&known, cluster).await?;
         progress.say(format!("The plugins are running. Upgrading to {version}:"));
     }
-    roll_out(&control, request, reloads, progress).await
+    roll_out(local, request, reloads, progress).await
 }
 
 async fn roll_out(
-    control: &Control,
+    local: &Local,
     request: &ApplyRequest,
     reloads: bool,
     progress: &Progress,
 ) -> Result<Applied> {
+    let control = &local.control()?;
+    // Once the status shows the rollout, the operations that could help it must be able to run.
+    let mut lock = Some(crate::guard::lock(local, Operation::Apply, local.caller).await?);
     let (began, status) = (Instant::now(), control.status().await.map_err(failed)?);
     request.edit_file()?;
     // An older Vaultyard does not report this.
@@ -89,7 +92,10 @@ async fn roll_out(
     progress.done(format!("the document is accepted; it changes {}", servers.join(", ")));
 
     let mut rollout = RolloutProgress::new(progress, Some(status));
-    let is_over = async |status: &vaultyard_api::Status| rollout.note(status.clone());
+    let is_over = async |status: &vaultyard_api::Status| {
+        lock.take_if(|_| status.under_way().is_some());
+        rollout.note(status.clone())
+    };
     let status =
         until_ready((request.timeout, CONTINUES), progress, async || poll(control).await, is_over)
             .await?;

@@ -6,17 +6,18 @@ use jiff::Timestamp;
 use vaultyard_api::keys::KeyProblem;
 use vaultyard_daemon::holds;
 use vaultyard_durable as durable;
+use vaultyard_model::cluster::Encryption;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_plan::holds::Holds;
-use vaultyard_plan::operation::Operation;
+use vaultyard_plan::operation::{Hazard, Operation};
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::state::paths::PROTECTED;
 
 use super::{Local, has_cluster};
-use crate::guard::reported_key_problem;
-use crate::{Caller, Guarded, Protection, Result};
+use crate::guard::{OperationLock, reported_key_problem};
+use crate::{Caller, ClusterAdmin, Guarded, Protection, Result};
 
 impl Local {
     /// Refuses a manual change to a protected environment.
@@ -46,6 +47,17 @@ impl Local {
 
 #[async_trait(?Send)]
 impl Guarded for Local {
+    async fn hazards(&self) -> Vec<(Hazard, String)> {
+        self.status().await.map(|it| it.hazards()).unwrap_or_default()
+    }
+
+    async fn try_lock(
+        &self,
+        operation: Operation,
+    ) -> Result<Result<Box<dyn OperationLock>, String>> {
+        super::lock::try_lock(&self.directory()?, operation)
+    }
+
     async fn check_approval(&self, _: Operation) -> Result<()> {
         self.require_maintenance()
     }
@@ -61,7 +73,19 @@ impl Guarded for Local {
         let control = self.control().ok()?;
         let status = control.status().await.ok()?;
         status.servers.iter().find(|it| it.sealed == Some(false))?;
-        control.key_problem().await.unwrap_or_else(|_| reported_key_problem(&status))
+        if let Ok(problem) = control.key_problem().await {
+            return problem;
+        }
+        // An older `up` cannot be asked. This user may lack its credentials, so only keys in files are read here.
+        let cluster = self.known().ok()?.document.cluster;
+        if !cluster.keys.store.is_a_bucket()
+            && cluster.keys.encryption == Encryption::Local
+            && let Err(failure) =
+                async { self.open_keys().await?.1.load_all(&cluster.name).await }.await
+        {
+            return Some(KeyProblem { reason: failure.to_string(), is_transient: false });
+        }
+        reported_key_problem(&status)
     }
 }
 
@@ -98,7 +122,6 @@ mod tests {
         let document = vaultyard_daemon::document::built_in().unwrap();
         let request = ApplyRequest::new(document, Default::default(), Duration::ZERO);
         let progress = &Progress::quiet();
-        let snapshots = SnapshotAdmin::Local(Local::new(user.state.clone(), Caller::User));
         for until in ["", "2020-01-01T00:00:00Z"] {
             protect(until);
             for result in [
@@ -106,8 +129,8 @@ mod tests {
                 user.destroy(DestroyOptions::default(), progress).await,
                 user.finish_rollback(Duration::ZERO, progress).await,
                 user.plan_restore("20200101T000000Z", progress).await.map(drop),
-                snapshots.open("20200101T000000Z", progress).await.map(drop),
-                snapshots.plan_secret_restore("20200101T000000Z", "a", progress).await.map(drop),
+                user.open_snapshot("20200101T000000Z", progress).await.map(drop),
+                user.plan_secret_restore("20200101T000000Z", "a", progress).await.map(drop),
             ] {
                 assert_eq!(result.unwrap_err().kind(), Kind::Refused);
             }

@@ -1,5 +1,6 @@
 //! Stores a seal or a pause in the state directory, where a running `up` finds it.
 
+use std::io::ErrorKind;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -16,7 +17,7 @@ use vaultyard_target_local::StateDirectory;
 
 use super::{Local, POLL_INTERVAL};
 use crate::Result;
-use crate::holds::{HoldKind, HoldStore};
+use crate::holds::{HoldAdmin, HoldKind};
 
 /// How long `up` may take to kill the servers before the command does.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -28,7 +29,7 @@ impl Local {
 }
 
 #[async_trait(?Send)]
-impl HoldStore for Local {
+impl HoldAdmin for Local {
     async fn cluster_name(&self) -> Result<String> {
         Ok(self.state_directory()?.cluster().to_string())
     }
@@ -40,7 +41,20 @@ impl HoldStore for Local {
             HoldKind::Pause => state.paths().paused(),
         };
         let stored = match hold {
-            Some(hold) => durable::replace(&file, encode(hold).as_bytes(), durable::PRIVATE),
+            Some(hold) => {
+                match durable::replace(&file, encode(hold).as_bytes(), durable::PRIVATE) {
+                    // An empty file is a hold too, and needs no space.
+                    Err(error)
+                        if matches!(
+                            error.kind(),
+                            ErrorKind::StorageFull | ErrorKind::QuotaExceeded
+                        ) =>
+                    {
+                        durable::replace(&file, &[], durable::PRIVATE)
+                    }
+                    stored => stored,
+                }
+            }
             None => durable::remove(&file),
         };
         stored.map_err(cannot("change", &file))

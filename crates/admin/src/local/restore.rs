@@ -1,4 +1,4 @@
-//! Restores or deletes a snapshot of a local cluster.
+//! Restores a snapshot of a local cluster.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -8,16 +8,14 @@ use vaultyard_api::Status;
 use vaultyard_daemon::control::client::{AskError, Control};
 use vaultyard_daemon::keys::KeyStorage;
 use vaultyard_daemon::login::{self, LoggedIn};
-use vaultyard_daemon::recovery;
 use vaultyard_daemon::snapshots::{repository, take};
-use vaultyard_daemon::state::LocalState;
-use vaultyard_daemon::{keys, restore_test, state};
+use vaultyard_daemon::state::{self, LocalState};
+use vaultyard_daemon::{recovery, restore_test};
 use vaultyard_keys::rekey::reinstate;
 use vaultyard_keys::stored::KeyRing;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::failure::{Advice, Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::candidates;
 use vaultyard_runtime::snapshots::{
@@ -26,7 +24,6 @@ use vaultyard_runtime::snapshots::{
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::file::Unlocked;
-use vaultyard_snapshots::folder::Name;
 use vaultyard_snapshots::verify::unlock;
 
 use super::{Local, needs_up, poll, stop};
@@ -44,11 +41,11 @@ pub(super) async fn plan(
     name: &str,
     progress: &Progress,
 ) -> Result<RestorePlan, Failure> {
-    local.permit(Operation::RestoreSnapshot).await?;
     let snapshot = named(name)?;
-    let ((known, key_storage), control) =
-        (keys::open_from_state(local.state.as_deref()).await?, local.control()?);
+    let ((known, key_storage), control) = (local.open_keys().await?, local.control()?);
+    let is_sealed = local.holds().await?.seal.is_some();
     let (offline, remains) = match control.status().await {
+        _ if is_sealed => (true, None),
         Ok(_) => match recover::remains(local, progress).await? {
             Some(census) => (true, Some(census)),
             None => (is_lost(&known, &control).await?, None),
@@ -83,9 +80,7 @@ pub(super) async fn restore(
     plan: &RestorePlan,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    local.permit(Operation::RestoreSnapshot).await?;
-    let ((known, key_storage), control) =
-        (keys::open_from_state(local.state.as_deref()).await?, local.control()?);
+    let ((known, key_storage), control) = (local.open_keys().await?, local.control()?);
     let (repository, cluster) = (repository(&known)?, &known.document.cluster.name);
     let ring = key_storage.load_all(cluster).await?;
     let keys = &ring.current().header.generation;
@@ -132,14 +127,6 @@ pub(super) async fn restore(
     .await?;
     progress.done(format!("{restored}; run `vaultyard up` to start it"));
     Ok(())
-}
-
-impl Local {
-    /// Deletes a snapshot.
-    pub async fn delete_snapshot(&self, name: &Name) -> Result<(), Failure> {
-        self.permit(Operation::DeleteSnapshot).await?;
-        repository(&self.known()?)?.remove(name).await.map(drop).map_err(failed)
-    }
 }
 
 /// Returns whether no server has the cluster's data. This is known once unsealing has been tried on each.
@@ -193,7 +180,7 @@ async fn in_place(
         let ports = key_storage.ports(cluster, client.with_token(&login.token));
         let kept =
             ports.leader.revoke_after(reinstate(&ports, ring, rekey, SystemClock.now())).await;
-        kept.map_err(|error| failed(RuntimeError::SharesNotKept(error)))?;
+        kept.map_err(|error| RuntimeError::SharesNotKept(error).failed())?;
     }
     Ok(())
 }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use vaultyard_daemon::state::LocalState;
-use vaultyard_daemon::{keys, recovery, snapshots, state};
+use vaultyard_daemon::state::{self, LocalState};
+use vaultyard_daemon::{recovery, snapshots};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, failed};
@@ -34,7 +34,6 @@ pub(super) async fn roll_back(
     request: &ApplyRequest,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    local.permit(Operation::RollBack).await?;
     refuse_other_version(restore, request)?;
     let restored = replace_data(local, restore, request, progress).await;
     // After a failure the cluster has its former version and data, and should serve again.
@@ -63,7 +62,7 @@ async fn replace_data(
     request: &ApplyRequest,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    let (known, key_storage) = &keys::open_from_state(local.state.as_deref()).await?;
+    let (known, key_storage) = &local.open_keys().await?;
     let cluster = &known.document.cluster.name;
     let (repository, ring) = (snapshots::repository(known)?, key_storage.load_all(cluster).await?);
     let control = local.control()?;

@@ -72,7 +72,7 @@ async fn until_started(control: &Control, timeout: Duration, progress: &Progress
 }
 
 /// Waits until a newer process than `before` responds and the cluster is ready.
-pub async fn until_restarted(
+pub(super) async fn until_restarted(
     control: &Control,
     before: &Program,
     progress: &Progress,

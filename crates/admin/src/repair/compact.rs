@@ -1,5 +1,6 @@
 //! Shrinks the raft files, which never return free space, by rebuilding one server at a time from the leader.
 
+use crate::guard::perform;
 use vaultyard_api::{Server, Status};
 use vaultyard_model::bytes::Rounded;
 use vaultyard_plan::compaction::Compaction;
@@ -73,6 +74,10 @@ fn is_healthy(status: &Status) -> bool {
 
 /// Performs the compaction.
 pub async fn run(admin: &dyn ServerAdmin, plan: CompactionPlan, progress: &Progress) -> Result<()> {
+    perform(admin, Operation::Compact, compact(admin, plan, progress)).await
+}
+
+async fn compact(admin: &dyn ServerAdmin, plan: CompactionPlan, progress: &Progress) -> Result<()> {
     let mut compaction = plan.progress;
     Unfinished::Compact(compaction.clone()).write(admin).await?;
     let mut status = until(admin, progress, is_healthy).await?;

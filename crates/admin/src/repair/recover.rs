@@ -1,5 +1,6 @@
 //! Rebuilds quorum from one surviving server: copies its data, fences the others, and restarts it as the only voter.
 
+use crate::guard::perform;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -164,6 +165,15 @@ pub async fn run(
     copy: bool,
     progress: &Progress,
 ) -> Result<()> {
+    perform(admin, Operation::Recover, recover(admin, plan, copy, progress)).await
+}
+
+async fn recover(
+    admin: &dyn ServerAdmin,
+    plan: &RecoveryPlan,
+    copy: bool,
+    progress: &Progress,
+) -> Result<()> {
     let survivor = &plan.survivor.name;
     Unfinished::Recover.write(admin).await?;
     let steps = async {
@@ -190,6 +200,7 @@ pub(crate) async fn fence(
     servers: impl Iterator<Item = &Member>,
     progress: &Progress,
 ) -> Result<()> {
+    admin.report_unreachable(progress).await;
     for Member { name, .. } in servers {
         progress.waiting(format!("fencing {name}"));
         step(admin, RepairStep::Fence, name, progress).await?;

@@ -1,6 +1,7 @@
 //! Gives new storage to a server whose data, disk, node or zone is lost. It receives all data from the leader.
 
 use vaultyard_api::{Server, Status};
+use vaultyard_model::status::ConditionType;
 use vaultyard_plan::operation::Operation;
 use vaultyard_plan::repair::RepairStep;
 use vaultyard_runtime::failure::{Failure, Kind};
@@ -8,6 +9,8 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::repair::COPY;
 
 use super::{ServerAdmin, current_status, step, until};
+use crate::guard::perform;
+use crate::snapshot_admin::deletion_warning;
 use crate::{Result, refuse_unknown_server};
 
 /// A description of a replacement, for confirmation.
@@ -35,11 +38,16 @@ pub async fn plan(admin: &dyn ServerAdmin, server: &str) -> Result<ReplacePlan> 
         "This deletes {storage}. No secret is lost: {server} receives all data of the cluster \"{}\" from the leader.",
         status.name
     );
+    let warning = warning + &last_copies(&status, server);
     Ok(ReplacePlan { cluster: status.name, warning })
 }
 
 /// Replaces the server's storage, and waits until it has rejoined.
 pub async fn run(admin: &dyn ServerAdmin, server: &str, progress: &Progress) -> Result<()> {
+    perform(admin, Operation::Replace, replace(admin, server, progress)).await
+}
+
+async fn replace(admin: &dyn ServerAdmin, server: &str, progress: &Progress) -> Result<()> {
     let status = current_status(admin).await?;
     refuse_unless_others_suffice(&status, server)?;
     if status.leader() == Some(server) {
@@ -55,6 +63,19 @@ pub async fn run(admin: &dyn ServerAdmin, server: &str, progress: &Progress) -> 
     until(admin, progress, |status| status.servers.iter().any(has_joined)).await?;
     progress.say(format!("{server} has rejoined with new storage"));
     Ok(())
+}
+
+/// Names what only the server's volume has. On one machine, these files are kept.
+fn last_copies(status: &Status, server: &str) -> String {
+    let all = status.snapshots.as_deref().unwrap_or_default();
+    let lost = all.iter().filter(|it| it.bucket.is_none() && it.server.as_deref() == Some(server));
+    let mut lines = Vec::from_iter(lost.map(|it| deletion_warning(all, &it.name)));
+    let audit = status.condition(ConditionType::AuditDelivered).filter(|it| it.needs_attention());
+    lines
+        .extend(audit.map(|it| {
+            format!("Audit entries that are not delivered yet are lost: {}", it.message)
+        }));
+    lines.iter().filter(|_| status.target == "kubernetes").flat_map(|it| ["\n", it]).collect()
 }
 
 fn is_voter(server: &Server) -> bool {

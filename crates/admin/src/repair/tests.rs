@@ -5,10 +5,11 @@ use std::cell::{Cell, RefCell};
 use serde_json::json;
 use vaultyard_api::keys::KeyProblem;
 use vaultyard_plan::holds::Holds;
-use vaultyard_plan::operation::Operation;
+use vaultyard_plan::operation::{Hazard, Operation};
 use vaultyard_plan::quorum::Presence::{self, Damaged, Empty, Sealed, Unreachable, Unsealed};
 
 use super::*;
+use crate::guard::OperationLock;
 
 struct Fake {
     servers: RefCell<Vec<Presence>>,
@@ -45,6 +46,14 @@ impl Fake {
 
 #[async_trait(?Send)]
 impl Guarded for Fake {
+    async fn hazards(&self) -> Vec<(Hazard, String)> {
+        Vec::new()
+    }
+
+    async fn try_lock(&self, _: Operation) -> Result<Result<Box<dyn OperationLock>, String>> {
+        Ok(Ok(Box::new(())))
+    }
+
     async fn holds(&self) -> Result<Holds> {
         Ok(Holds::default())
     }
@@ -92,7 +101,7 @@ impl ServerAdmin for Fake {
             }
             RepairStep::HandOver => self.leader.set(Some((ordinal + 1) % servers.len())),
             RepairStep::Wipe => servers[ordinal] = Unsealed,
-            RepairStep::Copy | RepairStep::TrimLog => {}
+            RepairStep::Copy | RepairStep::TrimLog | RepairStep::DeleteCopies => {}
         }
         self.performed.borrow_mut().push(format!("{} {ordinal}", step.name()));
         match self.interrupted_after.get() == Some(self.performed.borrow().len()) {

@@ -32,12 +32,18 @@ pub const FORMER: &str = "vaultyard.dev/former-document";
 pub const SEALED: &str = "vaultyard.dev/sealed";
 /// The annotation that pauses automation (`vaultyard pause`). [`crate::holds`] defines its value.
 pub const PAUSED: &str = "vaultyard.dev/paused";
+/// The annotation that keeps the proxies stopped during `vaultyard unseal --restore`.
+pub const CLIENTS_BLOCKED: &str = "vaultyard.dev/clients-blocked";
+/// The annotation that a command renews during an exclusive operation. Only commands read it.
+pub const LOCK: &str = "vaultyard.dev/lock";
 
 /// The values of the annotations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Annotations<'a> {
     /// Whether the servers are stopped ([`STOPPED`]).
     pub stopped: bool,
+    /// Whether the proxies are stopped ([`CLIENTS_BLOCKED`]).
+    pub clients_blocked: bool,
     /// The request to seal or unseal ([`SEALED`]).
     pub sealed: Option<&'a str>,
     /// The pause ([`PAUSED`]).
@@ -71,6 +77,7 @@ impl<'a> Annotations<'a> {
         let get = |name: &str| annotations[name].as_str();
         Self {
             stopped: get(STOPPED) == Some("true"),
+            clients_blocked: get(CLIENTS_BLOCKED) == Some("true"),
             sealed: get(SEALED),
             paused: get(PAUSED),
             resumed: get(RESUMED),

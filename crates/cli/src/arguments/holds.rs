@@ -26,9 +26,13 @@ pub(crate) struct Seal {
 #[command(after_help = "\
 All tokens that have not expired work again. In a protected environment, this needs an approved maintenance.
 
-Example:
-  vaultyard unseal")]
+Examples:
+  vaultyard unseal
+  vaultyard unseal --restore 20261201T060000Z")]
 pub(crate) struct Unseal {
+    /// Replace all data with this snapshot before clients are let in
+    #[arg(long, value_name = "SNAPSHOT")]
+    pub(crate) restore: Option<String>,
     /// Skip the confirmation prompt by giving the cluster's name
     #[arg(long, value_name = "NAME")]
     pub(crate) yes: Option<String>,

@@ -18,6 +18,9 @@ pub(crate) struct Recover {
     /// Do not copy the survivor's data first, for example because its disk is too full
     #[arg(long)]
     pub(crate) without_copy: bool,
+    /// Recover nothing, and delete the data that earlier recoveries have set aside
+    #[arg(long, conflicts_with_all = ["from", "without_copy"])]
+    pub(crate) delete_copies: bool,
     /// Skip the confirmation prompt by giving the cluster's name
     #[arg(long, value_name = "NAME")]
     pub(crate) yes: Option<String>,
@@ -26,7 +29,7 @@ pub(crate) struct Recover {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Use this when a server's storage is damaged, or its node or zone is permanently lost. The other servers must have \
-quorum and include the leader. On Kubernetes, the server gets a new volume.
+quorum. A leader first hands over. On Kubernetes, the server gets a new volume.
 
 Example:
   vaultyard replace vault-2")]

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use vaultyard_admin::HoldAdmin;
+use vaultyard_admin::HoldOperator;
 use vaultyard_runtime::failure::Failure;
 
 use super::delivery::operator_name;
@@ -11,8 +11,8 @@ use crate::arguments::Common;
 use crate::arguments::holds::{Pause, Resume, Seal, Unseal};
 use crate::output::{self, ask};
 
-fn admin(common: &Common) -> HoldAdmin {
-    HoldAdmin::new(common.location(), operator_name(common))
+fn admin(common: &Common) -> HoldOperator {
+    HoldOperator::new(common.location(), operator_name(common))
 }
 
 pub(super) async fn seal(
@@ -31,14 +31,33 @@ pub(super) async fn seal(
     output::note(common, format!("every server of {name} is sealed, until `vaultyard unseal`"))
 }
 
-pub(super) async fn unseal(common: &Common, Unseal { yes }: &Unseal) -> Result<ExitCode, Failure> {
+pub(super) async fn unseal(
+    common: &Common,
+    Unseal { restore, yes }: &Unseal,
+) -> Result<ExitCode, Failure> {
     let admin = admin(common);
     let (name, seal) = (admin.cluster_name().await?, admin.plan_unseal().await?);
     let seal = seal.map(|seal| format!(", which was sealed{seal}")).unwrap_or_default();
     let warning = format!(
         "This unseals the cluster {name:?}{seal}. All tokens that have not expired work again."
     );
-    output::confirm_plan(common, &warning, &name, yes.as_deref(), 1)?;
+    let first = restore.as_ref().map(|it| format!(
+" First, all data is replaced with the snapshot {it}. Everything that was written after it is lost, and its \
+         tokens and key shares become valid again. A copy of the current data is kept, if possible."
+));
+    output::confirm_plan(
+        common,
+        &(warning + &first.unwrap_or_default()),
+        &name,
+        yes.as_deref(),
+        1,
+    )?;
+    if let Some(snapshot) = restore {
+        super::with_cleanup(common, async |progress| {
+            common.admin().restore_sealed(snapshot, progress).await
+        })
+        .await?;
+    }
     let runs = with_progress(common, async |progress| interruptible(admin.unseal(progress)).await);
     let state = if runs.await? { "has a leader" } else { "stopped; `vaultyard up` starts it" };
     output::note(common, format!("{name} is unsealed and {state}"))

@@ -1,5 +1,6 @@
 //! Selects and names the cluster of a command, and checks the command's preconditions before any prompt.
 
+use crate::arguments::{Dns, DnsCommand};
 use std::io::IsTerminal;
 use std::path::Path;
 
@@ -29,12 +30,14 @@ enum Subject {
 fn subject(command: &Command) -> Subject {
     Subject::Changed(match command {
         Command::Down { all: false } => Operation::Stop,
-        Command::Restart => Operation::Restart,
+        Command::Restart { check: false } => Operation::Restart,
         Command::Destroy(_) => Operation::Destroy,
         Command::Seal(_) => Operation::Seal,
+        Command::Unseal(unseal) if unseal.restore.is_some() => Operation::RestoreSealed,
         Command::Unseal(_) => Operation::Unseal,
         Command::Pause(_) => Operation::Pause,
         Command::Resume(_) => Operation::Resume,
+        Command::Recover(recover) if recover.delete_copies => Operation::DeleteCopies,
         Command::Recover(_) => Operation::Recover,
         Command::Replace(_) => Operation::Replace,
         Command::Compact(_) => Operation::Compact,
@@ -51,6 +54,13 @@ fn subject(command: &Command) -> Subject {
             command: Some(CertificatesCommand::RotateCa { .. }),
             ..
         }) => Operation::RotateCa,
+        Command::Certificates(Certificates {
+            command: Some(CertificatesCommand::Renew { .. }),
+            ..
+        }) => Operation::RenewCertificate,
+        Command::Dns(Dns { command: Some(DnsCommand::Approve { .. }), .. }) => {
+            Operation::ApproveDnsDeletions
+        }
         Command::Keys(Keys::TakeOver(_))
         | Command::Snapshot(Snapshot::Import(_))
         | Command::Certificates(Certificates {
@@ -118,13 +128,13 @@ async fn check(
             common.on_kubernetes().context().unwrap_or_else(|| cluster.api.address().to_string());
         output::note(common, format!("Cluster {name}, namespace {namespace}, context {context}"))?;
     }
-    let admin = common.server_admin();
-    admin.permit(operation).await?;
-    let warning = admin.warning(operation).await;
-    warning.iter().for_each(|it| eprintln!("{it}"));
+    let admin = common.admin();
+    admin.admit(operation).await?;
+    let warnings = admin.warnings(operation).await;
+    warnings.iter().for_each(|it| eprintln!("Warning: {}.", output::for_this_cluster(common, it)));
     // `down` has no confirmation of its own, and scripts rely on that.
     if operation == Operation::Stop && std::io::stdin().is_terminal() {
-        if warning.is_some() {
+        if !warnings.is_empty() {
             ask::approve("Stop the servers anyway?")?;
         } else if admin.check_approval(operation).await.is_err_and(|it| it.kind() == Kind::Refused)
         {

@@ -10,7 +10,7 @@ use vaultyard_admin::ClusterAdmin;
 use vaultyard_model::Cluster;
 use vaultyard_model::cluster::SettingsSpec;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
+use vaultyard_runtime::failure::{Advice, Failure, Kind, bad_input, cannot};
 use vaultyard_settings::{Options, Plan, Secrets, Settings, access, convert, export};
 
 use super::{interruptible, with_progress};
@@ -59,7 +59,7 @@ pub(super) async fn run(common: &Common, command: &SettingsCommand) -> Result<Ex
         }
         SettingsCommand::Convert { file } => {
             let content = std::fs::read(file).map_err(|error| {
-                bad_input(RuntimeError::Unreadable { file: file.clone(), error })
+                RuntimeError::Unreadable { file: file.clone(), error }.bad_input()
             })?;
             let (text, warnings) =
                 convert::bank_vaults(&file.display().to_string(), &content).map_err(bad_input)?;

@@ -3,6 +3,7 @@
 use vaultyard_admin::{Applied, ServerChange};
 use vaultyard_model::Cluster;
 use vaultyard_model::duration::Short;
+use vaultyard_model::status::ConditionType;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::system;
 
@@ -32,7 +33,8 @@ fn ready_on_kubernetes(
     Applied { status, took, .. }: &Applied,
 ) -> String {
     let (same, namespace) = (SameCluster::new(common, system::variable), names.namespace());
-    let keys = status.conditions.iter().find(|condition| condition.kind == "KeyBesideData");
+    let keys =
+        status.conditions.iter().find(|condition| condition.kind == ConditionType::KeyBesideData);
     let mut lines = vec![
         format!("\n{} is ready after {}.\n", status.name, Short(*took)),
         format!("  Address    {} (within Kubernetes)", status.address),

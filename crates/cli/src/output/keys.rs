@@ -5,7 +5,7 @@ pub(crate) const NEW_SHARES: &str = "\
 This creates and stores new key shares. Previously exported shares no longer work.";
 
 /// Formats the result of a rekey.
-pub(crate) fn new_shares(shares: u64, threshold: u64, recovery: bool) -> String {
+pub(crate) fn new_shares(shares: u8, threshold: u8, recovery: bool) -> String {
     format!("{shares} new shares are stored, of which {threshold} {}.", good_for(recovery))
 }
 

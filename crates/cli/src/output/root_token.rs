@@ -2,30 +2,15 @@
 
 use std::process::ExitCode;
 
-use vaultyard_api::Status;
-use vaultyard_model::Cluster;
-use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::failure::Failure;
 
 use super::{ask, data};
 use crate::arguments::Common;
 
 /// Asks for confirmation before generating a root token.
-pub(crate) fn ask(cluster: &Cluster, yes: Option<&str>) -> Result<(), Failure> {
-    let what = format!(
-        "This generates a root token from the stored shares. It has unlimited access, and is valid until you revoke it with `{} token revoke -self`. `vaultyard status` shows it until then.",
-        cluster.servers.software.program()
-    );
-    ask::confirm(&what, cluster.name.as_str(), yes, 2)
-}
-
-/// Returns the name of the leader.
-pub(crate) fn leader(status: &Status) -> Result<&str, Failure> {
-    status.leader().ok_or_else(leaderless)
-}
-
-pub(crate) fn leaderless() -> Failure {
-    Failure::text(Kind::Failed, "the cluster has no leader")
-        .hint("run `vaultyard why` to see what each server is waiting for")
+pub(crate) fn ask(cluster: &str, yes: Option<&str>) -> Result<(), Failure> {
+    let warning = "This generates a root token from the stored shares. It has unlimited access, and is valid until you revoke it with `token revoke -self`. `vaultyard status` shows it until then.";
+    ask::confirm(warning, cluster, yes, 2)
 }
 
 /// Prints the token and its accessor.

@@ -5,15 +5,9 @@ use std::process::ExitCode;
 use indicatif::BinaryBytes;
 use vaultyard_api::{Listed, Restored, VerifiedSnapshot};
 use vaultyard_runtime::failure::Failure;
-use vaultyard_snapshots::folder::Name;
 
 use super::{or_dash, print, table};
 use crate::arguments::Output;
-
-/// Returns the confirmation text for deleting a snapshot.
-pub(crate) fn removes(name: &Name) -> String {
-    format!("This removes the snapshot {name}. Data that only this snapshot has is lost.")
-}
 
 /// Prints a list of snapshots.
 pub(crate) fn show_all(all: &Vec<Listed>, arguments: &Output) -> Result<ExitCode, Failure> {

@@ -6,7 +6,7 @@ use tokio::time::Instant;
 use vaultyard_api::report::Report;
 use vaultyard_model::observed::Observed;
 use vaultyard_model::port::reconciler;
-use vaultyard_model::status::{Condition, Phase, Status};
+use vaultyard_model::status::{Condition, ConditionType, Phase, Remedy, Status};
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_plan::history::History;
 use vaultyard_plan::reconcilers::{self, ALL, ReportScope as Who, Reports, Row};
@@ -16,6 +16,7 @@ use super::observe::Scene;
 use super::reports::ServerReports;
 use super::status::Beside;
 use crate::sealing::SEALED;
+use crate::volumes;
 
 /// The inputs of the status.
 pub(super) struct Sources<'a> {
@@ -73,7 +74,9 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
     let served =
         |(server, report): (&&ServerName, &&Report)| Some(((*server).clone(), report.served()?));
     let proxy = scene.proxy();
-    let unreachable = proxy.last_error.clone();
+    let blocked = "clients are blocked until the restore is complete; `vaultyard unseal` lets them in without it";
+    let unreachable =
+        beside.clients_blocked.then(|| blocked.to_owned()).or(proxy.last_error.clone());
     let blocking_error = beside.refused.map(str::to_owned);
     let blocking_error = blocking_error.or(sources.blocking_error);
     let mut status = status::compose(status::Input {
@@ -96,11 +99,17 @@ pub(super) fn status(sources: Sources<'_>) -> Status {
         server.image = scene.images.get(&server.name).cloned();
     }
     if let Some(what) = beside.drift.borrow().clone() {
-        let (kind, reason) = ("DriftCorrected", "PutBack");
-        status.conditions.push(Condition { kind, holds: true, reason, message: what });
+        let (kind, reason) = (ConditionType::DriftCorrected, "PutBack");
+        status.conditions.push(Condition::new(kind, true, reason, what));
     }
     status.conditions.extend(beside.optional.borrow().as_deref().map(optional_objects));
     status.conditions.extend(scene.extra_containers(seen).condition());
+    status.conditions.extend(volumes::condition(&scene.terminating_volumes, scene.sites.len()));
+    let ready = status
+        .conditions
+        .iter_mut()
+        .filter(|it| it.kind == ConditionType::Ready && beside.clients_blocked);
+    ready.for_each(|it| it.remedy = it.remedy.take().or(Some(Remedy::Unseal)));
     // A pod without an address has no running container.
     let addresses = scene.addresses();
     beside.holds.show(&mut status, seen.at, |server| {
@@ -118,7 +127,7 @@ fn optional_objects(refusals: &[String]) -> Condition {
         [] => ("Applied", "every optional object is applied".to_owned()),
         some => ("Refused", format!("{}; the rest of the cluster is unaffected", some.join("; "))),
     };
-    Condition { kind: "OptionalObjectsApplied", holds: refusals.is_empty(), reason, message }
+    Condition::new(ConditionType::OptionalObjectsApplied, refusals.is_empty(), reason, message)
 }
 
 /// Collects the reports of the reconcilers in the server pods. Cluster-wide ones come from the leader's pod.
@@ -155,14 +164,15 @@ pub(super) fn leader_report(
 /// Returns the kstatus condition that distinguishes work in progress (`Reconciling`) from a state that needs an
 /// operator (`Stalled`). Each is present only while it is true.
 fn progress(status: &Status, refused: Option<&str>) -> Option<Condition> {
-    let condition = |kind, reason, message: &str| {
-        Some(Condition { kind, holds: true, reason, message: message.to_owned() })
-    };
+    let condition =
+        |kind, reason, message: &str| Some(Condition::new(kind, true, reason, message.to_owned()));
     match (refused, status.phase) {
-        (Some(why), _) => condition("Stalled", "Refused", why),
-        (None, Phase::Failed) => condition("Stalled", Phase::Failed.as_str(), &status.reason),
+        (Some(why), _) => condition(ConditionType::Stalled, "Refused", why),
+        (None, Phase::Failed) => {
+            condition(ConditionType::Stalled, Phase::Failed.as_str(), &status.reason)
+        }
         (None, phase @ (Phase::Initialising | Phase::Upgrading)) => {
-            condition("Reconciling", phase.as_str(), &status.reason)
+            condition(ConditionType::Reconciling, phase.as_str(), &status.reason)
         }
         (None, Phase::Pending | Phase::Ready | Phase::Degraded) => None,
     }

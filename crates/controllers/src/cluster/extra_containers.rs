@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use serde_json::Value;
-use vaultyard_model::status::Condition;
+use vaultyard_model::status::{Condition, ConditionType};
 use vaultyard_model::{Cluster, ServerName};
 use vaultyard_target_kubernetes::pods::{self, Waits};
 
@@ -47,12 +47,12 @@ impl ExtraContainers {
             true => (true, "NoFailure", "no extra container is failing".to_owned()),
             false => (false, "Failing", failures.join("; ")),
         };
-        self.are_declared.then_some(Condition {
-            kind: "ExtraContainersHealthy",
+        self.are_declared.then_some(Condition::new(
+            ConditionType::ExtraContainersHealthy,
             holds,
             reason,
             message,
-        })
+        ))
     }
 
     /// Returns why no further pod may be replaced. A failure in an outdated pod does not count, because replacing that

@@ -32,7 +32,7 @@ use super::reports::ServerReports;
 use super::revisions::{self, Pod};
 use crate::leader_election::Context;
 use crate::rollout::{NOT_CREATED, server_image};
-use crate::sites;
+use crate::{sites, volumes};
 
 /// The maximum difference between the times that kubelet and the unsealer record for the same exit.
 const SAME_EXIT: SignedDuration = SignedDuration::from_secs(3);
@@ -43,6 +43,8 @@ const NODE_TIMEOUT: Duration = Duration::from_millis(800);
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Workload {
     Server(ServerName),
+    /// A server's PersistentVolumeClaim.
+    Claim(ServerName),
     /// The StatefulSet of the servers.
     Servers,
     Proxies,
@@ -64,6 +66,9 @@ pub(super) fn workloads(api: &Api, names: &Names, scene: &Scene<'_>) -> SelectAl
     };
     let within = |kind, name: &str| Reference::within(kind, names.namespace(), name);
     let servers = scene.sites.iter().map(|site| &site.name);
+    let claims = servers
+        .clone()
+        .map(|it| watch(Workload::Claim(it.clone()), volumes::claim(names, it.as_str())));
     let pods =
         servers.map(|server| watch(Workload::Server(server.clone()), within(POD, server.as_str())));
     let deployment = Kind::find("apps/v1", "Deployment");
@@ -75,7 +80,7 @@ pub(super) fn workloads(api: &Api, names: &Names, scene: &Scene<'_>) -> SelectAl
     let others =
         [watch(Workload::Servers, set), watch(Workload::Certificates, lease(&CERTIFICATES))];
     let images = (IMAGES.wanted)(scene.cluster).then(|| watch(Workload::Images, lease(&IMAGES)));
-    pods.chain(proxies).chain(others).chain(images).collect()
+    pods.chain(claims).chain(proxies).chain(others).chain(images).collect()
 }
 
 /// The state known from the API server, in addition to the unsealers' reports.
@@ -93,6 +98,8 @@ pub(super) struct Scene<'a> {
     servers: Option<Value>,
     /// The image of each server.
     pub(super) images: BTreeMap<ServerName, String>,
+    /// The servers whose claims are deleted as soon as their pods are.
+    pub(super) terminating_volumes: BTreeSet<ServerName>,
     ready_proxies: u64,
 }
 
@@ -110,6 +117,7 @@ impl<'a> Scene<'a> {
             unlocated: BTreeMap::new(),
             servers: None,
             images: BTreeMap::new(),
+            terminating_volumes: BTreeSet::new(),
             ready_proxies: 0,
         })
     }
@@ -139,6 +147,11 @@ impl<'a> Scene<'a> {
             (Workload::Proxies, Ok(now)) => {
                 let ready = now.and_then(|it| it["status"]["readyReplicas"].as_u64());
                 self.ready_proxies = ready.unwrap_or_default();
+            }
+            (Workload::Claim(server), Ok(claim)) => {
+                self.terminating_volumes.remove(&server);
+                self.terminating_volumes
+                    .extend(claim.filter(volumes::is_terminating).map(|_| server));
             }
             (Workload::Servers, Ok(now)) => self.servers = now,
             (Workload::Server(server), Ok(None)) => {

@@ -1,6 +1,7 @@
 //! Replaces server pods one at a time by evicting them, so that the StatefulSet recreates them from its template.
 //! Before the leader's pod stops, its unsealer hands over leadership while the proxies hold requests.
 
+mod hazards;
 pub mod points;
 mod port;
 

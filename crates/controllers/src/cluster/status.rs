@@ -8,18 +8,18 @@ use futures_util::stream::StreamExt;
 use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
+use update_status::LastStatus;
 use vaultyard_api::Condition;
 use vaultyard_api::object::Field::{Absent, Valid};
 use vaultyard_api::object::{ClusterStatus, TimedCondition, VaultCluster};
 use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_model::port::reconciler::Report;
-use vaultyard_model::port::reconciler::Waiting;
-use vaultyard_model::status::Phase;
+use vaultyard_model::port::reconciler::{Report, Waiting};
+use vaultyard_model::status::{ConditionType, Phase};
 use vaultyard_plan::history::History;
 use vaultyard_plan::holds::Holds;
 use vaultyard_plan::reconcilers::KEY_CHECK;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::ApiError;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
@@ -37,7 +37,6 @@ use crate::sites;
 
 mod update_status;
 
-use update_status::LastStatus;
 pub(super) use update_status::frozen;
 
 /// The poll intervals while the cluster is ready, and while it is changing.
@@ -53,9 +52,15 @@ pub(super) async fn refused(
     why: &str,
 ) -> Result<(), ApiError> {
     let VaultCluster { name, generation, .. } = VaultCluster::new(declared);
-    let condition = |kind: &str, status: &str| {
+    let condition = |kind: ConditionType, status: &str| {
         let (reason, message) = ("Refused".to_owned(), why.to_owned());
-        let condition = Condition { kind: kind.into(), status: status.into(), reason, message };
+        let condition = Condition {
+            kind: kind.name().into(),
+            status: status.into(),
+            reason,
+            message,
+            remedy: None,
+        };
         Valid(TimedCondition { condition, last_transition_time: Absent })
     };
     let status = ClusterStatus {
@@ -66,7 +71,10 @@ pub(super) async fn refused(
         address: Valid(String::new()),
         servers: Valid(Vec::new()),
         controllers: Valid(Vec::new()),
-        conditions: Valid(vec![condition("Ready", "False"), condition("Stalled", "True")]),
+        conditions: Valid(vec![
+            condition(ConditionType::Ready, "False"),
+            condition(ConditionType::Stalled, "True"),
+        ]),
         observed_generation: generation.into(),
         ..Default::default()
     };
@@ -78,6 +86,8 @@ pub(super) async fn refused(
 pub(super) struct Beside<'a> {
     /// Whether the user has stopped the cluster.
     pub(super) stopped: bool,
+    /// Whether the proxies are stopped for a restore.
+    pub(super) clients_blocked: bool,
     /// The seal and the pause.
     pub(super) holds: &'a Holds,
     /// Whether the objects are left as they are.
@@ -108,7 +118,7 @@ pub(super) async fn keep(
     let (rolling, work) = rolling::begin(context, cluster, object, declared, membership, beside);
     let resized = cluster.with_replicas(membership.servers);
     tokio::select! {
-        () = work => Err(failed(ControllerError::Fault("the rollout"))),
+        () = work => Err(ControllerError::Fault("the rollout").failed()),
         failure = look(context, &resized, object, declared, beside, &rolling) => failure,
     }
 }
@@ -184,7 +194,7 @@ async fn look(
         loop {
             tokio::select! {
                 changed = workloads.next() => {
-                    let ended = || failed(ControllerError::TaskEnded("the pod watch"));
+                    let ended = || ControllerError::TaskEnded("the pod watch").failed();
                     let (workload, change) = changed.ok_or_else(ended)?;
                     scene.take(workload, change);
                 }

@@ -10,12 +10,11 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 use vaultyard_durable as durable;
 use vaultyard_keys::access::Leader;
-use vaultyard_keys::loss;
 use vaultyard_keys::rekey::reinstate;
-use vaultyard_keys::stored;
+use vaultyard_keys::{loss, stored};
 use vaultyard_model::ServerName;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::restore_test::{self, AdminLogin, logins};
 use vaultyard_runtime::snapshots::pieces;
@@ -85,7 +84,7 @@ impl OperationReconciler {
             let ports = self.ports(client, &token);
             if header.rekey != ring.current().header.rekey {
                 let kept = reinstate(&ports, &ring, header.rekey, now).await;
-                kept.map_err(|error| failed(RuntimeError::SharesNotKept(error)))?;
+                kept.map_err(|error| RuntimeError::SharesNotKept(error).failed())?;
             }
             ports.leader.revoke_self().await.map_err(failed)
         };
@@ -120,10 +119,11 @@ impl OperationReconciler {
         while !self.is_lost() {
             let serves = self.leader_access.leader().is_some();
             if serves || began.elapsed() > ALL_COME {
-                return Err(failed(match serves {
+                let error = match serves {
                     true => ControllerError::HasData,
                     false => ControllerError::NotAllEmpty(ALL_COME),
-                }));
+                };
+                return Err(error.failed());
             }
             sleep(POLL_INTERVAL).await;
         }

@@ -20,6 +20,7 @@ impl OperationReconciler {
         let files = RaftFiles { server: server.clone(), address, data: stage.paths.data() };
         match step {
             RepairStep::Copy => files.copy().await?,
+            RepairStep::DeleteCopies => files.delete_copies()?,
             RepairStep::HandOver => {
                 return Err(Failure::text(
                     Kind::BadInput,

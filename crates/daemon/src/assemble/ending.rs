@@ -9,7 +9,7 @@ use vaultyard_model::ServerName;
 use vaultyard_model::port::host::Signal;
 use vaultyard_plan::shutdown::{self, Stop};
 use vaultyard_proxy::Ending;
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Advice, Failure};
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system;
 
@@ -39,7 +39,7 @@ pub async fn exec_new_binary(mut assembly: Assembly, progress: &Progress) -> Fai
     let why = remains.exec_new_binary(sockets.as_ref()).await;
     drop(sockets);
     remains.stop(progress).await;
-    failed(DaemonError::NotReplaced(why))
+    DaemonError::NotReplaced(why).failed()
 }
 
 /// An assembly in which only the servers are still running.

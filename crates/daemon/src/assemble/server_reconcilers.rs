@@ -20,7 +20,7 @@ use vaultyard_plan::reconcilers;
 use vaultyard_runtime::audit::HeaderFiles;
 use vaultyard_runtime::background;
 use vaultyard_runtime::expiry::ExpiryCheck;
-use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::failure::{Advice, Failure, cannot};
 use vaultyard_runtime::reconcilers::reload::Configuration;
 use vaultyard_runtime::reconcilers::served_certificate::Loading;
 use vaultyard_runtime::reconcilers::{Ports, ServerPorts, never, start_per_server};
@@ -43,7 +43,7 @@ pub(super) fn start_shared(
     running: &mut Running,
 ) -> Result<(), Failure> {
     for (name, server) in servers {
-        let unknown = || failed(DaemonError::NoClient(name.clone()));
+        let unknown = || DaemonError::NoClient(name.clone()).failed();
         let records = target_ports.paths().server(name).unsealer();
         let volume = DirectoryVolume::open(records.clone()).map_err(cannot("use", &records))?;
         let server = ServerPorts {

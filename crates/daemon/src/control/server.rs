@@ -16,7 +16,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use vaultyard_api as api;
 use vaultyard_api::keys::KEY_CHECK;
 use vaultyard_api::{AUTHORITY, CHANGE, PROGRAM, RENEWAL, REPAIR, WAITS, WITHOUT_SNAPSHOT};
-use vaultyard_certificates::authority::rotation::Asked;
+use vaultyard_certificates::authority::rotation::{Asked, Step};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::status;
 use vaultyard_proxy::Handle;
@@ -29,7 +29,7 @@ use crate::assemble::channels::End;
 use crate::renewal::RenewalRequests;
 use crate::server_repair::Repairer;
 use crate::state::LocalState;
-use crate::{change, prepare, rotation};
+use crate::{change, prepare, restart, rotation};
 
 /// The state behind the control socket.
 pub(crate) struct Desk {
@@ -57,7 +57,11 @@ pub(crate) struct Desk {
 
 /// Returns this binary's version, with the current time as its start.
 pub fn own_program() -> api::Program {
-    api::Program { version: prepare::VERSION.to_owned(), began: SystemClock.now().to_string() }
+    api::Program {
+        version: prepare::VERSION.to_owned(),
+        began: SystemClock.now().to_string(),
+        path: system::own_program(),
+    }
 }
 
 /// Binds the socket, replacing any leftover file: holding the state directory's lock shows that it is stale. Only the
@@ -152,8 +156,8 @@ async fn answer(request: Request<Incoming>, desk: &Desk) -> Response<Full<Bytes>
         },
         (&Method::POST, "/v1/down") => end_by(&desk.end, End::Stop),
         (&Method::GET, PROGRAM) => json(&desk.program),
-        (&Method::POST, PROGRAM) => match &desk.change {
-            Some(_) => exec_new_binary(&desk.end).await,
+        (&Method::POST, PROGRAM) => match &desk.authority {
+            Some(known) => exec_new_binary(known, &desk.end).await,
             None => plain(StatusCode::SERVICE_UNAVAILABLE),
         },
         (&Method::POST, AUTHORITY) => match &desk.authority {
@@ -185,8 +189,11 @@ fn waits(proxy: &Handle, within: Option<&str>) -> Response<Full<Bytes>> {
 }
 
 /// Hands over to the new binary, if it can run.
-async fn exec_new_binary(end: &watch::Sender<Option<End>>) -> Response<Full<Bytes>> {
-    if let Err(failure) = system::own_program_runs().await {
+async fn exec_new_binary(
+    known: &LocalState,
+    end: &watch::Sender<Option<End>>,
+) -> Response<Full<Bytes>> {
+    if let Err(failure) = restart::check_successor(known).await {
         return refused(&failure);
     }
     end_by(end, End::ExecNewBinary)
@@ -210,12 +217,19 @@ async fn replace_authority(
     let Some(asked) = text.and_then(|text| text.parse::<Asked>().ok()) else {
         return plain(StatusCode::BAD_REQUEST);
     };
+    // A step that is undone may be what is wrong with the CA.
+    if !matches!(asked.step, Step::Revert | Step::Discard)
+        && let Err(failure) = restart::check_successor(known).await
+    {
+        return refused(&failure);
+    }
     let (known, end) = (known.clone(), end.clone());
     // A separate task, because a step on disk must be followed by the restart even if the client disconnects.
     let step = tokio::spawn(async move {
-        let done = tokio::task::spawn_blocking(move || rotation::advance(&known, &asked)).await;
+        let local = known.clone();
+        let done = tokio::task::spawn_blocking(move || rotation::advance(&local, &asked)).await;
         match done.map_err(failed).and_then(|done| done) {
-            Ok(()) => exec_new_binary(&end).await,
+            Ok(()) => exec_new_binary(&known, &end).await,
             Err(failure) => refused(&failure),
         }
     });

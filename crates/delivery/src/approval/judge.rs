@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use jiff::{SignedDuration, Timestamp};
 use ssh_key::HashAlg;
 
-use super::judgement::{Accepted, Judgement, Obstacle, Refusal, Refused};
+use super::judgement::{Accepted, Judgement, MissingApprovals, Obstacle, Refusal, Refused};
 use super::signed::{Broken, NAMESPACE, Signed};
 use super::statement::Statement;
 use crate::approvers::{Approver, Approvers};
@@ -77,14 +77,14 @@ pub fn enough(
     approvals: &[Signed],
     used: Option<Timestamp>,
     now: Timestamp,
-) -> Result<Vec<Accepted>, String> {
+) -> Result<Vec<Accepted>, MissingApprovals> {
     // Keep unreadable approvals, so that they are refused with a reason.
     let is_used =
         |it: &Signed| Statement::read(&it.statement).is_ok_and(|it| Some(it.made) <= used);
     let fresh: Vec<_> = approvals.iter().filter(|it| !is_used(it)).cloned().collect();
     let mut judged = judge(release, environment, authors, policy, &fresh, now);
     if let Some(obstacle) = judged.obstacle {
-        return Err(obstacle.to_string());
+        return Err(obstacle.into());
     }
     if judged.missing == 0 {
         return Ok(judged.accepted);
@@ -101,7 +101,7 @@ pub fn enough(
             why => format!("; the approval by {who} does not count: {why}"),
         };
     }
-    Err(missing)
+    Err(MissingApprovals::Pending(missing))
 }
 
 /// Returns why no release could be approved under this policy at `now`, by any author.

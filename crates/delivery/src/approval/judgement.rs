@@ -144,3 +144,14 @@ pub enum Obstacle {
         persons: usize,
     },
 }
+
+/// Why a release is not approved.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum MissingApprovals {
+    /// More approvals can change that.
+    #[error("{0}")]
+    Pending(String),
+    /// No approval can.
+    #[error(transparent)]
+    Unattainable(#[from] Obstacle),
+}

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 
 use super::{Accepted, Signed, Statement, enough, judge};
+use crate::approval::MissingApprovals;
 use crate::approvers::Approvers;
 use crate::canonical::Digest;
 use crate::release::Policy;
@@ -53,7 +54,7 @@ pub struct Votes<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Tally {
     /// The approvals that count, or a description of what is missing.
-    pub approvals: Result<Vec<Accepted>, String>,
+    pub approvals: Result<Vec<Accepted>, MissingApprovals>,
     /// The approvals that count, even if they are too few.
     pub given: Vec<Accepted>,
     /// Whether as many approvers as the policy requires have granted an exception.

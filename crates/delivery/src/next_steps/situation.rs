@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use super::Why;
-use crate::approval::Tally;
+use crate::approval::{MissingApprovals, Tally};
 use crate::canonical::Digest;
 use crate::log::EnvironmentState;
 
@@ -57,7 +57,8 @@ impl Default for Situation {
     /// Returns an environment with no history and no approvals.
     fn default() -> Self {
         let approvals = Err("they have not been checked".to_owned());
-        let votes = Tally { approvals, ..Tally::default() };
+        let votes =
+            Tally { approvals: approvals.map_err(MissingApprovals::Pending), ..Tally::default() };
         Self { env_state: EnvironmentState::default(), votes, health: Health::default() }
     }
 }

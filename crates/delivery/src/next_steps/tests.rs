@@ -6,7 +6,7 @@ use jiff::ToSpan as _;
 use vaultyard_model::pipeline::{Freeze, Promotion, Rehearsal};
 
 use super::*;
-use crate::approval::Tally;
+use crate::approval::{MissingApprovals, Tally};
 use crate::log::{Event, Log};
 
 const REHEARSED: Event = Event::Rehearsed { rollbacks: 0 };
@@ -150,8 +150,11 @@ fn approvals_come_before_promotion_soak_and_windows() {
         next_steps(&pipeline, &release("2"), &situations, at(minute)).pop().unwrap().next
     };
 
-    known.votes.approvals = Err("1 of 2 is missing".to_owned());
-    assert_eq!(asked(&known, 10), Next::Wait(Why::Approvals("1 of 2 is missing".to_owned())));
+    known.votes.approvals = Err(MissingApprovals::Pending("1 of 2 is missing".to_owned()));
+    assert_eq!(
+        asked(&known, 10),
+        Next::Wait(Why::Approvals(MissingApprovals::Pending("1 of 2 is missing".to_owned())))
+    );
     known.votes.approvals = Ok(Vec::new());
     assert_eq!(asked(&known, 10), Next::Wait(Why::Promotion));
     known.env_state.change.promoted.insert(release("2"), false);

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use vaultyard_model::ClusterName;
 
+use crate::approval::MissingApprovals;
 use crate::window::Closed;
 
 /// Why a release is not deployed to an environment yet. The message follows the environment's name.
@@ -13,7 +14,7 @@ pub enum Why {
     Environment(ClusterName),
     /// Approvals are missing or invalid. Holds the details.
     #[error("waits for approvals: {0}")]
-    Approvals(String),
+    Approvals(MissingApprovals),
     /// An approver rejected the release.
     #[error("was rejected by {by}: {reason}")]
     Rejected {

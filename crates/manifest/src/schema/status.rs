@@ -85,12 +85,18 @@ fn controller() -> Json {
     ])
 }
 
+#[rustfmt::skip]
 fn condition() -> Json {
     object([
         text("type", "The condition type, such as Ready or RolledOut."),
         text("status", "Whether the condition holds: True or False."),
         text("reason", "A machine-readable reason, in CamelCase."),
         text("message", "A human-readable explanation."),
+        field("remedy", "What an operator can do, if that is one known action.", object([
+            text("action", "The machine-readable name of the action."),
+            text("text", "A human-readable instruction."),
+            text("command", "The command, without the options that select the cluster."),
+        ])),
         text("lastTransitionTime", "When the condition's status last changed."),
     ])
 }

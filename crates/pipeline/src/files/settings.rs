@@ -8,7 +8,7 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::exact_text;
 use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::SettingsSpec;
-use vaultyard_runtime::failure::{Failure, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure, bad_input};
 use vaultyard_runtime::settings::load;
 use vaultyard_settings::{Diagnostic, check};
 
@@ -36,10 +36,9 @@ impl SettingsFiles {
         if let Some(name) =
             loaded.settings.secret_names().into_iter().find(|it| !spec.secrets.contains_key(*it))
         {
-            return Err(bad_input(PipelineError::UnlistedSecret(
-                environment.clone(),
-                name.to_owned(),
-            )));
+            return Err(
+                PipelineError::UnlistedSecret(environment.clone(), name.to_owned()).bad_input()
+            );
         }
         self.paths.extend(spec.files.iter().map(|it| directory.join(it)).chain(loaded.files));
         self.warnings.extend(loaded.warnings);
@@ -47,7 +46,7 @@ impl SettingsFiles {
         let digest = Digest::compute(text.as_bytes());
         if let Entry::Vacant(new) = self.texts.entry(digest.clone()) {
             self.warnings.extend(check(&loaded.settings).map_err(|errors| {
-                bad_input(PipelineError::Settings(environment.clone(), errors))
+                PipelineError::Settings(environment.clone(), errors).bad_input()
             })?);
             new.insert(text);
         }

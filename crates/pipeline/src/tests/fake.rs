@@ -8,7 +8,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use vaultyard_admin::{
     Activity, AdminSession, Applied, ApplyRequest, ClusterAdmin, Declared, DestroyOptions,
-    DestroyPlan, Endpoint, Location, Observation, Plan, Protection, RestorePlan, Result,
+    DestroyPlan, Endpoint, Location, Observation, Plan, Protection, RehearsalAdmin, Result,
+    SettingsAdmin,
 };
 use vaultyard_api::Status;
 use vaultyard_delivery::identity::{Identity, Place};
@@ -181,6 +182,80 @@ impl ClusterAdmin for FakeAdmin {
         self.declare("up", &request.document)
     }
 
+    async fn check_rollback(&self, _: &Restore, _: &ApplyRequest, _: &Progress) -> Result<()> {
+        Ok(())
+    }
+
+    async fn roll_back(&self, _: &Restore, request: &ApplyRequest, _: &Progress) -> Result<()> {
+        self.declare("restore", &request.document)
+    }
+
+    async fn finish_rollback(&self, _: Duration, _: &Progress) -> Result<()> {
+        Ok(())
+    }
+
+    async fn protect(&self, _: &Cluster, protection: &Protection) -> Result<()> {
+        self.world.borrow_mut().pipelines.insert(self.name.clone(), protection.pipeline.clone());
+        Ok(())
+    }
+
+    async fn locate(&self) -> Result<()> {
+        unused()
+    }
+
+    async fn exists(&self) -> Result<bool> {
+        unused()
+    }
+
+    async fn log_in(&self) -> Result<AdminSession> {
+        unused()
+    }
+
+    async fn authorize(&self, _: &ApplyRequest, _: &Progress) -> Result<()> {
+        unused()
+    }
+
+    async fn plan(&self, _: &ApplyRequest, _: &Progress) -> Result<Plan> {
+        unused()
+    }
+
+    async fn apply(&self, _: &ApplyRequest, _: &Progress) -> Result<Applied> {
+        unused()
+    }
+
+    async fn down(&self, _: &Progress) -> Result<()> {
+        unused()
+    }
+
+    async fn plan_destroy(&self, _: DestroyOptions) -> Result<Option<DestroyPlan>> {
+        unused()
+    }
+
+    async fn destroy(&self, _: DestroyOptions, _: &Progress) -> Result<()> {
+        unused()
+    }
+}
+
+#[async_trait(?Send)]
+impl RehearsalAdmin for FakeAdmin {
+    async fn copy_from(&self, _: &Location, _: &Document, _: &Progress) -> Result<bool> {
+        if self.world.borrow().copy_hangs {
+            std::future::pending::<()>().await;
+        }
+        Ok(false)
+    }
+
+    async fn recorded_reads(&self, _: &Location, _: &Progress) -> Result<Vec<Replayed>> {
+        unused()
+    }
+
+    async fn discard_copy(&self, _: &Document, _: &Progress) -> Result<()> {
+        self.record("discard")
+    }
+}
+
+#[async_trait(?Send)]
+impl SettingsAdmin for FakeAdmin {
     async fn settings_secrets(&self, _: &Cluster, settings: &Settings) -> Result<Secrets> {
         settings.secret_names().iter().try_for_each(|it| self.record(&format!("read {it}")))?;
         Ok(Secrets::default())
@@ -216,87 +291,11 @@ impl ClusterAdmin for FakeAdmin {
         Ok(vaultyard_settings::Outcome { changed: 0, warnings: Vec::new() })
     }
 
-    async fn check_rollback(&self, _: &Restore, _: &ApplyRequest, _: &Progress) -> Result<()> {
-        Ok(())
-    }
-
-    async fn roll_back(&self, _: &Restore, request: &ApplyRequest, _: &Progress) -> Result<()> {
-        self.declare("restore", &request.document)
-    }
-
-    async fn finish_rollback(&self, _: Duration, _: &Progress) -> Result<()> {
-        Ok(())
-    }
-
-    async fn protect(&self, _: &Cluster, protection: &Protection) -> Result<()> {
-        self.world.borrow_mut().pipelines.insert(self.name.clone(), protection.pipeline.clone());
-        Ok(())
-    }
-
-    async fn copy_from(&self, _: &Location, _: &Document, _: &Progress) -> Result<bool> {
-        if self.world.borrow().copy_hangs {
-            std::future::pending::<()>().await;
-        }
-        Ok(false)
-    }
-
-    async fn discard_copy(&self, _: &Document, _: &Progress) -> Result<()> {
-        self.record("discard")
-    }
-
     async fn read_settings(&self) -> Result<Inventory> {
         unused()
     }
 
     async fn read_access(&self) -> Result<Directory> {
-        unused()
-    }
-
-    async fn locate(&self) -> Result<()> {
-        unused()
-    }
-
-    async fn exists(&self) -> Result<bool> {
-        unused()
-    }
-
-    async fn log_in(&self) -> Result<AdminSession> {
-        unused()
-    }
-
-    async fn authorize(&self, _: &ApplyRequest, _: &Progress) -> Result<()> {
-        unused()
-    }
-
-    async fn plan(&self, _: &ApplyRequest, _: &Progress) -> Result<Plan> {
-        unused()
-    }
-
-    async fn apply(&self, _: &ApplyRequest, _: &Progress) -> Result<Applied> {
-        unused()
-    }
-
-    async fn down(&self, _: &Progress) -> Result<()> {
-        unused()
-    }
-
-    async fn plan_restore(&self, _: &str, _: &Progress) -> Result<RestorePlan> {
-        unused()
-    }
-
-    async fn restore(&self, _: &RestorePlan, _: &Progress) -> Result<()> {
-        unused()
-    }
-
-    async fn plan_destroy(&self, _: DestroyOptions) -> Result<Option<DestroyPlan>> {
-        unused()
-    }
-
-    async fn destroy(&self, _: DestroyOptions, _: &Progress) -> Result<()> {
-        unused()
-    }
-
-    async fn recorded_reads(&self, _: &Location, _: &Progress) -> Result<Vec<Replayed>> {
         unused()
     }
 }

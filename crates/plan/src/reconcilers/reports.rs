@@ -75,13 +75,13 @@ impl Reports {
         let kind = shown.kind;
         Some(match self.lacks(row) {
             Some(waiting) => {
-                let reason = shown.reason(&waiting);
-                Condition { kind, holds: false, reason, message: waiting.reason }
+                let (reason, remedy) = (shown.reason(&waiting), shown.remedy(&waiting));
+                Condition::new(kind, false, reason, waiting.reason).with_remedy(remedy)
             }
             None => {
                 let (reason, message) = shown.holds;
                 let message = report.found.clone().unwrap_or_else(|| message.to_owned());
-                Condition { kind, holds: true, reason, message }
+                Condition::new(kind, true, reason, message)
             }
         })
     }

@@ -819,6 +819,8 @@ rules:
   - persistentvolumeclaims
   verbs:
   - get
+  - list
+  - watch
   - patch
 - apiGroups:
   - apps

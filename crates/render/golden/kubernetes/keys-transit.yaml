@@ -818,6 +818,8 @@ rules:
   - persistentvolumeclaims
   verbs:
   - get
+  - list
+  - watch
   - patch
 - apiGroups:
   - apps

@@ -817,6 +817,8 @@ rules:
   - persistentvolumeclaims
   verbs:
   - get
+  - list
+  - watch
   - patch
 - apiGroups:
   - apps

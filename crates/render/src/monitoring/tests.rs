@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use vaultyard_model::cluster::{ImageWatch, Page};
+use vaultyard_model::status::ConditionType;
 use vaultyard_model::{Cluster, ClusterName};
 use vaultyard_testkit::generated::section;
 
@@ -15,18 +16,6 @@ use crate::sample;
 
 const MANUAL: &str = include_str!("../../../../docs/monitoring.md");
 const STATUS: &str = include_str!("../../../../docs/status.md");
-
-/// The conditions that are a problem if they are true. All others are one if they are not.
-const BAD_IF_TRUE: [&str; 8] = [
-    "DriftCorrected",
-    "KeyBesideData",
-    "KnownVulnerabilities",
-    "Paused",
-    "Reconciling",
-    "SealUndone",
-    "Sealed",
-    "Stalled",
-];
 
 /// The conditions without an alert of their own: the type, the reason (empty for any), and why.
 const EXEMPT: [(&str, &str, &str); 8] = [
@@ -119,7 +108,7 @@ fn every_condition_that_needs_a_person_has_an_alert_or_a_stated_reason() {
     let alerts = alerts_of(&Subject::on_kubernetes(&cluster));
     let mut unused = BTreeSet::from(EXEMPT);
     for condition @ [kind, status, reason] in documented() {
-        let is_problem = (status == "True") == BAD_IF_TRUE.contains(&kind);
+        let is_problem = (status == "True") != ConditionType::parse(kind).unwrap().healthy_status();
         let exemption = EXEMPT.iter().find(|it| it.0 == kind && ["", reason].contains(&it.1));
         let has_alert = alerts.iter().any(|alert| selects(alert, condition));
         assert_eq!(
@@ -137,10 +126,11 @@ fn sources(directory: &Path) -> Vec<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { sources(&path) } else { vec![path] }).collect()
 }
 
-/// Conditions are built from string literals, so a new one would otherwise escape the test of the coverage.
+/// Reasons are string literals, so a new one would otherwise escape the test of the coverage.
 #[test]
 fn every_condition_in_the_source_is_documented() {
     let mut known = BTreeSet::from_iter(documented().into_iter().flatten());
+    ConditionType::ALL.iter().for_each(|it| assert!(known.contains(it.name()), "{it:?}"));
     // The reason for a container's termination.
     known.insert("OOMKilled");
     let crates = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
@@ -150,7 +140,7 @@ fn every_condition_in_the_source_is_documented() {
     for file in files.concat().iter().filter(|file| !file.ends_with("tests.rs")) {
         let text = std::fs::read_to_string(file).unwrap();
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
-        if !code.contains("Condition {") && !code.contains("Shown {") {
+        if !code.contains("Condition::new") && !code.contains("Shown {") {
             continue;
         }
         let is_name = |word: &&str| {
@@ -161,7 +151,7 @@ fn every_condition_in_the_source_is_documented() {
             checked += 1;
         }
     }
-    assert!(checked > 50, "{checked}");
+    assert!(checked > 40, "{checked}");
 }
 
 #[test]

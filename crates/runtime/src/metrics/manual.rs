@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use vaultyard_api::Listed;
 use vaultyard_certificates::inspect::Certificate;
-use vaultyard_model::status::Phase;
+use vaultyard_model::status::{ConditionType, Phase};
 use vaultyard_model::storage::StorageUsage;
 use vaultyard_testkit::{generated, sample};
 
@@ -53,12 +53,7 @@ fn everything() -> Registry {
         address: String::new(),
         servers: Vec::new(),
         controllers: Vec::new(),
-        conditions: vec![Condition {
-            kind: "Ready",
-            holds: true,
-            reason: "Ready",
-            message: String::new(),
-        }],
+        conditions: vec![Condition::new(ConditionType::Ready, true, "Ready", String::new())],
     };
     registry.register_collector(Box::new(Conditions(watch::channel(Some(status)).1)));
     let snapshot = Listed {

@@ -22,7 +22,7 @@ use crate::failure::{Failure, failed};
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval for a remote store. It is shorter if snapshots are more frequent.
 const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(60);
-/// The retry delay.
+/// The longest retry delay. The first is short, because a new cluster's logins work only after a moment.
 const AGAIN: Duration = Duration::from_secs(30);
 
 /// The target that takes and stores a cluster's snapshots.
@@ -47,17 +47,20 @@ pub(super) struct ScheduleReconciler {
     taking: Arc<dyn Taking>,
     /// The cluster's key generation, cached on first use.
     ours: Option<Generation>,
+    retry_delay: Duration,
 }
 
 pub(super) fn build(ports: &Ports) -> (ScheduleReconciler, watch::Receiver<()>) {
     let (wanted, taking) = (ports.snapshots.clone(), ports.taking.clone());
-    (ScheduleReconciler { wanted, taking, ours: None }, never())
+    (ScheduleReconciler { wanted, taking, ours: None, retry_delay: POLL_INTERVAL }, never())
 }
 
 #[async_trait]
 impl Reconciler for ScheduleReconciler {
     async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
-        let mut round = round_of(self.advance(now).await, AGAIN);
+        let mut round = round_of(self.advance(now).await, self.retry_delay);
+        self.retry_delay =
+            if round.waiting.is_some() { AGAIN.min(self.retry_delay * 2) } else { POLL_INTERVAL };
         let interval = self.wanted.borrow().interval;
         if let (true, None, Some(interval)) =
             (self.taking.repository().is_elsewhere(), &round.waiting, interval)

@@ -7,11 +7,12 @@ use std::path::{Path, PathBuf};
 use rustix::fs::{SeekFrom, seek};
 use rustix::io::Errno;
 use serde_json::json;
-use vaultyard_durable::{self as durable, absent, remove_folder};
+use vaultyard_durable as durable;
+use vaultyard_durable::{absent, remove_folder};
 use vaultyard_model::ServerName;
 use vaultyard_plan::repair::RepairStep;
 
-use crate::failure::{Failure, Kind};
+use crate::failure::{Failure, Kind, cannot};
 
 /// The directory, next to the data directory, that holds a server's data from before a recovery.
 pub const COPY: &str = "data.before-recovery";
@@ -51,6 +52,23 @@ impl RaftFiles {
         })
     }
 
+    /// Deletes [`COPY`], and the copies of earlier recoveries.
+    pub fn delete_copies(&self) -> Result<(), Failure> {
+        let parent = self.data.with_file_name("");
+        for entry in fs::read_dir(&parent).map_err(cannot("read", &parent))? {
+            let entry = entry.map_err(cannot("read", &parent))?;
+            if entry
+                .file_name()
+                .to_string_lossy()
+                .trim_end_matches(|it| matches!(it, '.' | '0'..='9'))
+                == COPY
+            {
+                remove_folder(&entry.path()).map_err(cannot("remove", entry.path()))?;
+            }
+        }
+        Ok(())
+    }
+
     /// Makes the changes of a step. The server must be stopped.
     pub fn edit(&self, step: RepairStep) -> io::Result<()> {
         match step {
@@ -74,7 +92,7 @@ impl RaftFiles {
                 durable::make_private_folder(&self.data)?;
                 remove_folder(&removed)
             }
-            RepairStep::Copy | RepairStep::HandOver => Ok(()),
+            RepairStep::Copy | RepairStep::HandOver | RepairStep::DeleteCopies => Ok(()),
         }
     }
 }

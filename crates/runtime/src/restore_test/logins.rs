@@ -10,7 +10,7 @@ use vaultyard_keys::generate_root::{RootTokenClients, generate_root};
 use vaultyard_model::port::clock::Clock;
 
 use crate::error::RuntimeError;
-use crate::failure::{Failure, failed};
+use crate::failure::{Advice, Failure, failed};
 use crate::faults;
 use crate::system::SystemClock;
 
@@ -34,7 +34,7 @@ pub async fn make(
         match round.held {
             _ if round.established.is_some() => return Ok(()),
             Some(why) if began.elapsed() > TIMEOUT => {
-                return Err(failed(RuntimeError::NoLogins(why.to_string())));
+                return Err(RuntimeError::NoLogins(why.to_string()).failed());
             }
             _ => tokio::time::sleep(round.next).await,
         }

@@ -10,7 +10,7 @@ use vaultyard_vault::Client;
 
 use super::{AdminLogin, PAUSE, no_keys};
 use crate::error::RuntimeError;
-use crate::failure::{Failure, failed};
+use crate::failure::{Advice, Failure, failed};
 use crate::progress::Progress;
 use crate::snapshots::{IN_PLACE, Pieces, until_forgotten};
 
@@ -58,7 +58,7 @@ impl TemporaryServer<'_> {
             // `raftSnapshotRestoreCallback`).
             KeyKind::Recovery => tokio::select! {
                 forgotten = until_forgotten(root) => forgotten?,
-                Ok(()) = self.until(State::Sealed, IN_PLACE) => return Err(failed(RuntimeError::OtherSeal)),
+                Ok(()) = self.until(State::Sealed, IN_PLACE) => return Err(RuntimeError::OtherSeal.failed()),
             },
         }
         progress.done("the snapshot is restored");
@@ -115,7 +115,7 @@ impl TemporaryServer<'_> {
                     None => seen,
                 };
                 let wanted = format!("{wanted:?}");
-                return Err(failed(RuntimeError::ThrowAwayServer { wanted, within, seen }));
+                return Err(RuntimeError::ThrowAwayServer { wanted, within, seen }.failed());
             }
             tokio::time::sleep(PAUSE).await;
         }

@@ -12,7 +12,7 @@ use vaultyard_plan::versions::{self, NoRollback};
 use crate::document::{self, Document};
 use crate::edit::{self, Edit};
 use crate::error::RuntimeError;
-use crate::failure::{Failure, bad_input, refused};
+use crate::failure::{Advice, Failure};
 
 /// A rollback that replaces the data with the snapshot from before the upgrade.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub enum Decision {
 
 /// Decides how to undo `change`, the last version change of the `declared` cluster.
 pub fn decide(change: Option<&VersionChange>, declared: &Cluster) -> Result<Decision, Failure> {
-    let change = change.ok_or_else(|| bad_input(RuntimeError::NothingToUndo))?;
+    let change = change.ok_or_else(|| RuntimeError::NothingToUndo.bad_input())?;
     let (software, declared) = (declared.servers.software, &declared.servers.version);
     let rollback_path = |declared| versions::rollback_path(software, change, declared);
     let restore = || {
@@ -62,10 +62,12 @@ pub fn decide(change: Option<&VersionChange>, declared: &Cluster) -> Result<Deci
         }),
         (Err(NoRollback::Forward { .. }), _) => Ok(Decision::Done),
         (Err(NoRollback::Passed { .. }), Some(restore)) => Ok(Decision::Restore(restore)),
-        (Err(why @ NoRollback::Passed { .. }), None) => Err(refused(RuntimeError::NoRollback(why))),
+        (Err(why @ NoRollback::Passed { .. }), None) => {
+            Err(RuntimeError::NoRollback(why).refused())
+        }
         (Err(_), Some(restore)) if restore.to == *declared => Ok(Decision::Unfinished(restore)),
         (Err(_), None) if change.from.contains(declared) => Ok(Decision::Done),
-        (Err(why), _) => Err(bad_input(RuntimeError::NoRollback(why))),
+        (Err(why), _) => Err(RuntimeError::NoRollback(why).bad_input()),
     }
 }
 
@@ -116,7 +118,7 @@ impl Restore {
             }
             if version != self.from {
                 let (file, snapshot) = (path.clone(), self.to.clone());
-                return Err(bad_input(RuntimeError::NotOfSnapshot { file, version, snapshot }));
+                return Err(RuntimeError::NotOfSnapshot { file, version, snapshot }.bad_input());
             }
         }
         let fits = |former: &Document| {

@@ -95,8 +95,10 @@ async fn a_rollback_restores_an_adopted_item_wherever_the_apply_was_killed() {
 async fn an_item_stays_adopted_when_its_removal_is_rolled_back() {
     let before = "auth: {approle: {type: approle}}";
     for removal in [before, "external: {auth: [approle]}"] {
-        let (server, role) =
-            (applied(before).await, json!({"token_ttl": 60, "token_policies": ["theirs"]}));
+        let (server, role) = (
+            applied(before).await,
+            json!({"token_ttl": 60, "token_num_uses": 0, "token_policies": ["theirs"]}),
+        );
         server.state().objects.insert(ROLE.into(), role.clone());
         for (spec, rollback) in [(SPEC, false), (removal, false), (SPEC, true), (before, true)] {
             let (secrets, options) =

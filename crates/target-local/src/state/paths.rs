@@ -9,6 +9,8 @@ use vaultyard_render::server_configuration::AUDIT_FILE;
 pub const PROTECTED: &str = "protected";
 /// The file with the progress of an unfinished `recover` or `compact`.
 pub const REPAIR_JOURNAL: &str = "repair.json";
+/// The file that names the holder of the lock on operations.
+pub const LOCK_HOLDER: &str = "operation";
 
 /// The paths of one state directory. All are absolute and UTF-8.
 ///

@@ -3,13 +3,12 @@
 use jiff::Timestamp;
 use ratatui::style::Modifier;
 use ratatui::text::{Line, Span};
-use vaultyard_api::{Condition, Controller, Status};
+use vaultyard_api::{Condition, Controller, Phase, Status};
+use vaultyard_model::status::ConditionType;
 
 use super::server::LEADER;
 use super::text::{apart, clip, width, wrap};
 use super::{Picture, Style, WIDE};
-use vaultyard_api::Phase;
-
 use crate::changes::{Change, Tone};
 use crate::seen::WatchState;
 use crate::status::age;
@@ -79,7 +78,7 @@ pub(super) fn way(status: &Status, columns: u16, style: Style) -> Line<'static> 
 /// Renders the conditions, except `Ready`, which the phase covers.
 pub(super) fn notes(status: &Status, width: u16, style: Style) -> Vec<Line<'static>> {
     let columns = usize::from(width).saturating_sub(2);
-    let shown = status.conditions.iter().filter(|condition| condition.kind != "Ready");
+    let shown = status.conditions.iter().filter(|condition| condition.kind != ConditionType::Ready);
     let most = if width >= WIDE { 2 } else { 1 };
     shown.flat_map(|condition| note(condition, columns, most, style)).collect()
 }

@@ -3,6 +3,7 @@
 use jiff::SignedDuration;
 use vaultyard_api::Condition;
 use vaultyard_delivery::next_steps::{Next, Stage, Why, first_step};
+use vaultyard_model::status::ConditionType;
 use vaultyard_pipeline::{PipelineState, choices};
 
 use super::parts::{Link, Notice, Prose, Tone, relative};
@@ -85,22 +86,20 @@ pub(super) fn for_cluster(context: &Context<'_>, name: &str) -> Vec<Notice> {
 
 /// Returns whether a condition calls for action now. The others describe a lasting choice, or resolve automatically.
 fn needs_a_person(condition: &Condition) -> bool {
-    let is_lasting =
-        ["KeyBesideData", "ProductionReady", "KnownVulnerabilities", "DriftCorrected", "RolledOut"]
-            .contains(&condition.kind.as_str());
+    let is_lasting = condition.known_type().is_some_and(ConditionType::is_informational);
     condition.needs_attention() && !is_lasting && condition.reason != "Progressing"
 }
 
 fn title(condition: &Condition) -> String {
-    match (condition.kind.as_str(), condition.reason.as_str()) {
-        ("SettingsInSync", "Drifted") => "the settings have drifted",
-        ("KeysKept", _) => "the unseal keys cannot be read",
-        ("CertificatesValid", _) => "a certificate needs renewal",
-        ("SnapshotRestored", _) => "no snapshot has passed the restore test",
-        ("RootTokenRevoked", "Generated") => "a root token is valid",
-        ("SealUndone", _) => "a sealed server was unsealed again",
-        ("Paused", _) => "automation is paused",
-        (kind, reason) => return format!("{kind} is {} ({reason})", condition.status),
+    match (condition.known_type(), condition.reason.as_str()) {
+        (Some(ConditionType::SettingsInSync), "Drifted") => "the settings have drifted",
+        (Some(ConditionType::KeysKept), _) => "the unseal keys cannot be read",
+        (Some(ConditionType::CertificatesValid), _) => "a certificate needs renewal",
+        (Some(ConditionType::SnapshotRestored), _) => "no snapshot has passed the restore test",
+        (Some(ConditionType::RootTokenRevoked), "Generated") => "a root token is valid",
+        (Some(ConditionType::SealUndone), _) => "a sealed server was unsealed again",
+        (Some(ConditionType::Paused), _) => "automation is paused",
+        (_, reason) => return format!("{} is {} ({reason})", condition.kind, condition.status),
     }
     .to_owned()
 }

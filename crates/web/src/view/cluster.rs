@@ -6,6 +6,7 @@ mod diagram;
 use askama::Template;
 use vaultyard_admin::changes;
 use vaultyard_api::{Condition, Phase, Status};
+use vaultyard_model::status::ConditionType;
 
 use self::diagram::Diagram;
 use super::parts::{Age, Badge, Link, Notice, Prose, Tile, Tone};
@@ -130,8 +131,8 @@ fn rollout(context: &Context<'_>, name: &str, status: &Status) -> Option<Rollout
 
 fn condition(context: &Context<'_>, name: &str, condition: &Condition) -> ConditionRow {
     let is_bad = condition.needs_attention()
-        || condition.kind == "Sealed"
-        || (condition.kind == "Ready" && condition.status != "True");
+        || condition.kind == ConditionType::Sealed
+        || (condition.kind == ConditionType::Ready && condition.status != "True");
     let tone = match condition.status.as_str() {
         "Unknown" => Tone::Unknown,
         _ if condition.reason == "Progressing" => Tone::Busy,
@@ -144,7 +145,7 @@ fn condition(context: &Context<'_>, name: &str, condition: &Condition) -> Condit
 }
 
 fn settings(context: &Context<'_>, name: &str, status: &Status) -> (Badge, Prose) {
-    let Some(condition) = status.condition("SettingsInSync") else {
+    let Some(condition) = status.condition(ConditionType::SettingsInSync) else {
         return (
             Tone::Idle.badge("Not checked"),
             context.advice("the cluster reports no comparison with applied settings", None),

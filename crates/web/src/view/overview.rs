@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use askama::Template;
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Pipeline;
+use vaultyard_model::status::ConditionType;
 use vaultyard_pipeline::{EnvironmentRecord, PipelineState};
 
 use super::parts::{Age, Badge, Link, Notice, Prose, count};
@@ -107,7 +108,8 @@ fn card(
         servers: status
             .map(|_| format!("{} of {} available", available.count(), servers.len()))
             .unwrap_or_default(),
-        is_vulnerable: status.is_some_and(|it| it.condition("KnownVulnerabilities").is_some()),
+        is_vulnerable: status
+            .is_some_and(|it| it.condition(ConditionType::KnownVulnerabilities).is_some()),
         step,
         read: record
             .expectation

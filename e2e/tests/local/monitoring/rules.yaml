@@ -220,6 +220,9 @@ VaultyardPluginFailed:
 VaultyardSettingsDrifted:
   fires: [SettingsInSync False Drifted]
   quiet: [SettingsInSync True InSync]
+VaultyardVolumeTerminating:
+  fires: [VolumesIntact False Terminating]
+  quiet: [Ready True Ready]
 VaultyardUnreachable:
   fires: [Reachable False Unreachable]
   quiet: [Reachable False Forbidden]

@@ -3,6 +3,7 @@
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use serde_json::Value;
 use vaultyard_controllers::declared;
+use vaultyard_controllers::volumes;
 use vaultyard_model::Cluster;
 use vaultyard_plan::change::{self, Violation};
 use vaultyard_render::kubernetes::names::DEFINITION;
@@ -77,7 +78,11 @@ async fn unfollowed(
     let Some(followed) = followed else { return Ok(Vec::new()) };
     let object = ClusterObject::new(api.clone(), &Names::for_cluster(cluster)).read().await;
     let object = seen(object)?.flatten();
-    Ok(declared::unfollowed(followed, cluster, object.as_ref()))
+    let granted = seen(volumes::as_granted(api, followed, cluster).await)?;
+    if change::grown(followed, cluster) {
+        super::quota::refuse_expansion(api, cluster).await?;
+    }
+    Ok(declared::unfollowed(granted.as_ref().unwrap_or(followed), cluster, object.as_ref()))
 }
 
 /// Returns the document that is in effect, if we may read it.

@@ -1,18 +1,14 @@
 //! `vaultyard images running`: finds vulnerabilities that were published after an image was admitted.
 
-use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use vaultyard_admin::images::admission::Admission;
 use vaultyard_model::cluster;
-use vaultyard_runtime::failure::{Failure, Kind, failed};
-use vaultyard_target_kubernetes::Reference;
-use vaultyard_target_kubernetes::kind::DEPLOYMENT;
+use vaultyard_runtime::failure::{Failure, Kind};
 
 use crate::arguments::Common;
 use crate::arguments::images::Running;
 use crate::output::{self, progress};
-use vaultyard_admin::kubernetes::connect::ClusterHandle;
 
 /// Checks every image that the cluster runs against its policy. Changes nothing in the cluster.
 pub(crate) async fn check(common: &Common, asked: Running) -> Result<ExitCode, Failure> {
@@ -24,7 +20,7 @@ pub(crate) async fn check(common: &Common, asked: Running) -> Result<ExitCode, F
     let images = registries.options(&advisories);
     let (progress, mut refused) = (progress(common.quiet), Vec::new());
     let mut admission = Admission::open(&images, &wanted, &progress)?;
-    for image in running(&found).await? {
+    for image in found.running_images().await? {
         progress.waiting(format!("checking the image {image}"));
         match admission.admit(&image).await {
             Ok(_) => output::data(format!("allowed: {image}"))?,
@@ -38,16 +34,4 @@ pub(crate) async fn check(common: &Common, asked: Running) -> Result<ExitCode, F
         eprintln!("{}", failure.message());
     }
     Err(last)
-}
-
-/// Returns the images of the servers and of Vaultyard.
-async fn running(found: &ClusterHandle) -> Result<BTreeSet<String>, Failure> {
-    let status = found.written_status().await?;
-    let mut all: BTreeSet<_> = status.servers.into_iter().filter_map(|it| it.image).collect();
-    let names = &found.names;
-    let controller = Reference::within(DEPLOYMENT, names.operations(), &names.cluster_controller());
-    let controller = found.api.get(&controller).await.map_err(failed)?.unwrap_or_default();
-    let own = controller["spec"]["template"]["spec"]["containers"][0]["image"].as_str();
-    all.extend(own.map(str::to_owned));
-    Ok(all)
 }

@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use vaultyard_manifest::{BUILT_IN, Target};
 use vaultyard_model::Version;
 use vaultyard_runtime::error::RuntimeError;
-use vaultyard_runtime::failure::{Failure, Kind, bad_input};
+use vaultyard_runtime::failure::{Advice, Failure, Kind};
 
 use super::approvers;
 use super::cloud::Cloud;
@@ -101,7 +101,7 @@ fn validate_flags(arguments: &Init, platform: Platform) -> Result<(), Failure> {
 fn version(given: Option<&str>) -> Result<Version, Failure> {
     let Some(text) = given else {
         let built_in = vaultyard_manifest::parse("built-in", BUILT_IN, Target::Local);
-        return Ok(built_in.map_err(|it| bad_input(RuntimeError::Document(it)))?.servers.version);
+        return Ok(built_in.map_err(|it| RuntimeError::Document(it).bad_input())?.servers.version);
     };
     Version::new(text).map_err(|why| {
         Failure::text(Kind::BadInput, format!("cannot use --server-version: {text:?} {why}"))

@@ -1,5 +1,6 @@
 //! `vaultyard keys copy`
 
+use crate::arguments::Target;
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -14,11 +15,17 @@ use crate::output;
 pub(super) async fn run(
     from: Arc<dyn KeyStore>,
     to: Arc<dyn KeyStore>,
-    next: &str,
+    target: Target,
 ) -> Result<ExitCode, Failure> {
     let copied = copy(&*from, &*to, &SystemRandom).await;
     let Copied { objects, before } =
         copied.map_err(|error| failed(error).hint("it is safe to run the command again"))?;
+    let next = match target {
+        Target::Local => {
+            "Run `vaultyard down` and then `vaultyard up -f FILE` to use the new store."
+        }
+        Target::Kubernetes => "Run `vaultyard apply -f FILE` to use the new store.",
+    };
     let (from, to) = (from.describe(), to.describe());
     output::data(format!(
         "{to} holds all {objects} objects of {from} ({before} were already there). {next}"

@@ -5,22 +5,15 @@ use std::path::Path;
 use std::process::{ExitCode, ExitStatus};
 
 use tokio::process::Command;
-use vaultyard_admin::{OpenSnapshot, SnapshotAdmin};
+use vaultyard_admin::OpenSnapshot;
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system;
 use vaultyard_runtime::temporary::TemporaryFolder;
 
-use crate::arguments::{Common, Target};
+use crate::arguments::Common;
 use crate::command::{run, with_progress};
 use crate::{environment, output};
-
-fn admin(common: &Common) -> SnapshotAdmin {
-    match common.target {
-        Target::Local => SnapshotAdmin::Local(common.local()),
-        Target::Kubernetes => SnapshotAdmin::Kubernetes(Box::new(common.on_kubernetes())),
-    }
-}
 
 pub(super) async fn open(
     common: &Common,
@@ -29,8 +22,9 @@ pub(super) async fn open(
 ) -> Result<ExitCode, Failure> {
     let shell = OsString::from(system::variable("SHELL").unwrap_or_else(|| "/bin/sh".to_owned()));
     let (program, arguments) = command.split_first().unwrap_or((&shell, &[]));
-    let admin = admin(common);
-    let session = with_progress(common, async |progress| admin.open(name, progress).await).await?;
+    let admin = common.admin();
+    let session =
+        with_progress(common, async |progress| admin.open_snapshot(name, progress).await).await?;
     if command.is_empty() {
         let taken = session.snapshot().access.taken;
         output::note(
@@ -75,7 +69,7 @@ pub(super) async fn restore(
     path: &str,
     yes: Option<&str>,
 ) -> Result<ExitCode, Failure> {
-    let admin = admin(common);
+    let admin = common.admin();
     let plan = async |progress: &_| admin.plan_secret_restore(name, path, progress).await;
     let plan = with_progress(common, plan).await?;
     output::data(&plan)?;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 use vaultyard_admin::changes::between;
@@ -16,12 +16,11 @@ use vaultyard_daemon::recovery;
 use vaultyard_daemon::run::{Outcome, until_ready};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::status::Status;
-use vaultyard_runtime::background;
 use vaultyard_runtime::failure::{Failure, Kind, cannot};
-use vaultyard_runtime::logging;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::{self, SystemClock};
+use vaultyard_runtime::{background, logging};
 use vaultyard_target_local::Spawner;
 
 use super::summary;
@@ -29,6 +28,8 @@ use crate::arguments::{Common, Up};
 use crate::command::settings::included::Included;
 use crate::command::{interruptible, wait, with_progress};
 use crate::output;
+
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 pub(crate) fn run(common: &Common, arguments: &Up) -> Result<ExitCode, Failure> {
     if arguments.detach {
@@ -91,20 +92,40 @@ async fn in_foreground(
     if !is_restart {
         local::ownership::refuse_foreign(&document.cluster, folder, &progress).await?;
     }
-    let site = Site {
-        folder,
-        address: arguments.document.address,
-        binaries: folder.join("binaries"),
-        handover,
-        spawner,
+    let mut is_logging = false;
+    let assembly = loop {
+        let (address, binaries) = (arguments.document.address, folder.join("binaries"));
+        let site = Site {
+            folder,
+            address,
+            binaries,
+            handover: handover.try_clone()?,
+            spawner: spawner.clone(),
+        };
+        let prepared = tokio::select! {
+            prepared = prepare(document.clone(), site, &progress) => prepared,
+            _ = stops.next() => Err(not_begun()),
+        };
+        let assembled = async {
+            let (prepared, control) = prepared?;
+            if !is_logging {
+                logging::start(common.verbose, &prepared.state.paths().log())?;
+                is_logging = true;
+            }
+            assemble(prepared, control).await
+        };
+        match assembled.await {
+            // The inherited servers would exit with this process.
+            Err(failure) if is_restart && failure.kind() != Kind::Interrupted => {
+                progress.warn(format!("{}; the servers keep running, retrying", failure.in_full()));
+                if tokio::time::timeout(RETRY_INTERVAL, stops.next()).await.is_ok() {
+                    return Err(failure);
+                }
+            }
+            assembled => break assembled.inspect_err(|_| progress.end())?,
+        }
     };
-    let prepared = tokio::select! {
-        prepared = prepare(document, site, &progress) => prepared,
-        _ = stops.next() => Err(not_begun()),
-    };
-    let (prepared, control) = prepared.inspect_err(|_| progress.end())?;
-    logging::start(common.verbose, &prepared.state.paths().log())?;
-    let assembly = assemble(prepared, control).await.inspect_err(|_| progress.end())?;
+    drop(handover);
     let code =
         live(assembly, (arguments, settings), is_restart, &progress, &mut stops, began).await;
     progress.end();

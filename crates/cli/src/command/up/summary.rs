@@ -5,7 +5,7 @@ use std::time::Duration;
 use vaultyard_daemon::state::LocalState;
 use vaultyard_model::cluster::{Dns, DnsProvider};
 use vaultyard_model::duration::Short;
-use vaultyard_model::status::{ControllerStatus, Status};
+use vaultyard_model::status::{ConditionType, ControllerStatus, Status};
 use vaultyard_plan::reconcilers::NAMES;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
@@ -43,9 +43,11 @@ pub(crate) fn ready(
             format!("  Network  listens on {}, advertised as {}", it.listen, it.advertised)
         }),
     );
-    let certificate = pending("PublicCertificate");
+    let certificate = pending(ConditionType::PublicCertificate);
     lines.extend(certificate.map(|why| format!("  TLS      no public certificate yet: {why}")));
-    lines.extend(condition("KeyBesideData").map(|it| format!("  Keys     {}", it.message)));
+    lines.extend(
+        condition(ConditionType::KeyBesideData).map(|it| format!("  Keys     {}", it.message)),
+    );
     let where_to = if in_background { "Next:" } else { "In another terminal:" };
     lines.extend([String::new(), where_to.to_owned()]);
     lines.extend(to_try(known).into_iter().map(|line| format!("  {line}")));

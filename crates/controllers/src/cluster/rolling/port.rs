@@ -15,6 +15,7 @@ use vaultyard_model::port::clock::Clock;
 use vaultyard_model::port::host::HostError;
 use vaultyard_model::port::rollout::{Rollout, RolloutPosition, Stale, VersionChange};
 use vaultyard_model::{ServerName, Software, Version};
+use vaultyard_plan::operation::Operation;
 use vaultyard_plan::versions;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_runtime::rollback::restore::Restore;
@@ -24,11 +25,10 @@ use vaultyard_target_kubernetes::kind::POD;
 use vaultyard_target_kubernetes::watch::watch as watch_object;
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
-use super::{MANAGER, Pods};
+use super::{MANAGER, Pods, hazards};
 use crate::cluster::nodes::Nodes;
-use crate::cluster::reports;
 use crate::snapshots::{bound_in, question};
-use crate::{membership, version_change, volumes};
+use crate::{membership, version_change};
 
 /// The timeout for a new pod to get an address, and the usual maximum delay until its DNS record appears.
 const COMES: Duration = Duration::from_secs(60);
@@ -286,13 +286,10 @@ impl Rollout for PodRollout {
         {
             return Err(refused(&what, &why));
         }
-        if let Some(leader) = pods.leader_address
-            && let Some(problem) = reports::key_problem(leader).await.filter(|it| !it.is_transient)
+        let hazards = hazards::observe(&self.api, &self.names, server, pods.leader_address).await;
+        if let Some(reason) =
+            Operation::Apply.first_obstacle(hazards.map_err(|it| refused(&what, &it.to_string()))?)
         {
-            return Err(refused(&what, &problem.to_string()));
-        }
-        let terminating = volumes::terminating(&self.api, &self.names, server).await;
-        if let Some(reason) = terminating.map_err(|it| refused(&what, &it.to_string()))? {
             return Err(refused(&what, &reason));
         }
         if leads {

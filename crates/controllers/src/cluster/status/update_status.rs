@@ -166,6 +166,7 @@ mod tests {
     use serde_json::json;
     use vaultyard_api::object::annotation::RESUMED;
     use vaultyard_model::ClusterName;
+    use vaultyard_model::status::ConditionType;
     use vaultyard_model::status::{Condition, ControllerStatus};
 
     use super::*;
@@ -185,12 +186,12 @@ mod tests {
                 last_success: Timestamp::from_second(last_success).ok(),
                 last_error: None,
             }],
-            conditions: vec![Condition {
-                kind: "Ready",
-                holds: ready,
-                reason: phase.as_str(),
-                message: String::new(),
-            }],
+            conditions: vec![Condition::new(
+                ConditionType::Ready,
+                ready,
+                phase.as_str(),
+                String::new(),
+            )],
         }
     }
 

@@ -80,6 +80,8 @@ rules:
   - persistentvolumeclaims
   verbs:
   - get
+  - list
+  - watch
   - patch
 - apiGroups:
   - apps
@@ -1191,6 +1193,16 @@ spec:
           differences, and `vaultyard settings apply` to revert them. The audit log shows who made
           the change.
         runbook_url: docs/monitoring.md#vaultyardsettingsdrifted
+    - alert: VaultyardVolumeTerminating
+      expr: >-
+        max(vaultyard_condition{type="VolumesIntact",status="False",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
+      for: 5m
+      labels:
+        severity: critical
+      annotations:
+        summary: "vault/vault: a server's volume is deleted as soon as its pod stops"
+        description: Stop no pod. `vaultyard status` names the PersistentVolumeClaim.
+        runbook_url: docs/monitoring.md#vaultyardvolumeterminating
     - alert: VaultyardUnreachable
       expr: >-
         max(vaultyard_condition{type="Reachable",reason="Unreachable",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1

@@ -80,6 +80,8 @@ rules:
   - persistentvolumeclaims
   verbs:
   - get
+  - list
+  - watch
   - patch
 - apiGroups:
   - apps

@@ -54,7 +54,7 @@ fn on_the_application(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
         rule("apps", "statefulsets", [names.stateful_set().to_owned()], KEEP),
         // To expand volumes, it resizes the claims and recreates the StatefulSet. Claims also identify a server's
         // volume.
-        rule("", "persistentvolumeclaims", names.every_claim(), ["get", "patch"]),
+        rule("", "persistentvolumeclaims", names.every_claim(), ["get", "list", "watch", "patch"]),
         rule("apps", "statefulsets", [names.stateful_set().to_owned()], ["delete"]),
         rule("apps", "deployments", [names.proxy()], KEEP),
         rule(

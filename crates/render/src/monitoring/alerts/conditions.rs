@@ -75,7 +75,15 @@ const CHANGES: [Row; 4] = [
 ];
 
 /// The alerts on conditions that exist only on Kubernetes.
-const KUBERNETES: [Row; 4] = [
+const KUBERNETES: [Row; 5] = [
+    Row {
+        name: "VaultyardVolumeTerminating",
+        matchers: r#"type="VolumesIntact",status="False""#,
+        lasting: "5m",
+        severity: CRITICAL,
+        summary: "a server's volume is deleted as soon as its pod stops",
+        description: "Stop no pod. `vaultyard status` names the PersistentVolumeClaim.",
+    },
     Row {
         name: "VaultyardUnreachable",
         matchers: r#"type="Reachable",reason="Unreachable""#,

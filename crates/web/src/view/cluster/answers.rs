@@ -2,6 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_api::{Listed, Role, Status};
+use vaultyard_model::status::ConditionType;
 
 use crate::view::parts::{Badge, Tile, Tone, count, relative, span};
 use crate::view::{Context, health};
@@ -94,11 +95,8 @@ fn snapshot(all: &[Listed], interval: Option<SignedDuration>, now: Timestamp) ->
 }
 
 fn keys(status: &Status) -> Option<Answer> {
-    Some(match status.condition("KeysKept")?.status.as_str() {
-        "True" if status.condition("Initialized").is_some_and(|it| it.status != "True") => {
-            return None;
-        }
-        "True" if status.condition("KeyBesideData").is_some() => (
+    Some(match status.condition(ConditionType::KeysKept)?.status.as_str() {
+        "True" if status.condition(ConditionType::KeyBesideData).is_some() => (
             Tone::Warning.badge("Readable"),
             "their encryption key is stored with the data".to_owned(),
         ),
@@ -117,7 +115,7 @@ fn certificates(status: &Status, now: Timestamp) -> Option<Answer> {
         .filter_map(|it| it.certificate.as_ref()?.not_after.parse::<Timestamp>().ok());
     let first = expiries.min()?;
     // The condition also covers the CAs and the proxy's certificates.
-    let reason = status.condition("CertificatesValid").map(|it| it.reason.as_str());
+    let reason = status.condition(ConditionType::CertificatesValid).map(|it| it.reason.as_str());
     Some(match reason {
         _ if first <= now => (
             Tone::Bad.badge("Expired"),

@@ -80,7 +80,8 @@ impl Approvals {
                 (Err(_), _) => Tone::Waiting.badge(format!("{} of {required}", votes.given.len())),
             };
             // The summary has the count, but not why an approval is refused.
-            let remark = votes.approvals.as_ref().err().filter(|it| !it.ends_with(" missing"));
+            let remark =
+                votes.approvals.as_ref().err().filter(|it| !it.to_string().ends_with(" missing"));
             let rows = votes.rejections.iter().map(rejected).chain(votes.given.iter().map(given));
             (summary, rows.collect(), remark.map(|it| context.text(it)))
         } else {
