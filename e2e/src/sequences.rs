@@ -11,7 +11,7 @@ use crate::{Access, Said, Status, wait};
 pub use self::steps::{pairs, random};
 
 /// The part of the document's `spec.servers` that the steps rely on.
-pub const SERVERS: &str = "environment: {ROUND: x}, storage: {raft: {performanceMultiplier: 3}}";
+pub const SERVERS: &str = "environment: {ROUND: x}, storage: {raft: {performanceMultiplier: 2}}";
 const SETTINGS: &str = "{apiVersion: vaultyard.dev/v1alpha1, kind: VaultSettings, metadata: {name: $NAME}, \
                         spec: {groups: {round-x: {policies: [default]}}}}";
 const PACE: Pace = Pace { writers: 1, every: Duration::from_millis(300) };

@@ -15,6 +15,8 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::shell::quoted;
 use vaultyard_runtime::system::SystemClock;
 
+use crate::guard::perform;
+use crate::wait::Notes;
 use crate::{Caller, Guarded, Location, Result, record_action};
 
 /// How long a request may take to show in the status.
@@ -103,8 +105,7 @@ impl HoldOperator {
 
     /// Lifts the seal, and waits for a leader. Returns `false` if the cluster is stopped.
     pub async fn unseal(&self, progress: &Progress) -> Result<bool> {
-        self.store.permit(Operation::Unseal).await?;
-        self.store.store(HoldKind::Seal, None).await?;
+        perform(&*self.store, Operation::Unseal, self.store.store(HoldKind::Seal, None)).await?;
         self.record("unseal", progress).await;
         let serves = |status: &Status| status.seal().is_none() && status.leader().is_some();
         self.until(LEADER_TIMEOUT, progress, serves).await.map_err(|why| {
@@ -176,12 +177,15 @@ impl HoldOperator {
         progress: &Progress,
         is_done: impl Fn(&Status) -> bool,
     ) -> Result<bool, String> {
-        let deadline = Instant::now() + timeout;
+        let (deadline, mut notes) = (Instant::now() + timeout, Notes::default());
         loop {
             let why = match self.store.live_status().await {
                 Ok(None) => return Ok(false),
                 Ok(Some(status)) if is_done(&status) => return Ok(true),
-                Ok(Some(status)) => status.reason,
+                Ok(Some(status)) => {
+                    notes.report(&status, progress);
+                    status.reason
+                }
                 Err(failure) => failure.message().to_owned(),
             };
             if Instant::now() > deadline {

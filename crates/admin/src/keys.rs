@@ -1,20 +1,24 @@
 //! The operations on a cluster's unseal keys.
 
-use std::path::Path;
-use std::sync::Arc;
+use std::path::{Path};
+use std::sync::{Arc};
 
-use async_trait::async_trait;
+use async_trait::{async_trait};
+use vaultyard_api::{Phase};
 use vaultyard_api::keys::{LastUnsealed, VerifiedKeys};
 use vaultyard_api::operation::{NewShares, Rewrapped};
-use vaultyard_keys::envelope::Keys;
-use vaultyard_keys::rekey::Wanted;
-use vaultyard_keys::verify::Verified;
-use vaultyard_model::Cluster;
-use vaultyard_model::port::key_storage::KeyStore;
+use vaultyard_keys::envelope::{Keys};
+use vaultyard_keys::initialise::reason::{KEYS_REFUSED};
+use vaultyard_keys::rekey::{Wanted};
+use vaultyard_keys::verify::{Verified};
+use vaultyard_model::{Cluster};
+use vaultyard_model::port::key_storage::{KeyStore};
 use vaultyard_runtime::failure::{Failure, Kind};
-use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::progress::{Progress};
 
-use crate::{Guarded, Result};
+use crate::{Admin, Result};
+
+
 
 /// Receives the accessor and the value of a root token.
 pub type ShowToken<'a> = &'a dyn Fn(&str, &str) -> Result<()>;
@@ -54,10 +58,16 @@ pub trait KeyAdmin {
 }
 
 /// Adds the running cluster's own check, which compares the keys with its data.
-pub(crate) async fn with_live_check(cluster: &dyn Guarded, verified: Verified) -> VerifiedKeys {
+pub(crate) async fn with_live_check(cluster: &dyn Admin, verified: Verified) -> VerifiedKeys {
     let Verified { header, store, key_storage, last_unsealed, faults } = verified;
     let live = cluster.key_problem().await.map(|it| it.reason);
+    let status = cluster.status().await.ok().filter(|it| it.phase != Phase::Unknown);
+    let compared_with_data = status.as_ref().is_some_and(|it| it.leader().is_some());
+    let mut servers = status.iter().flat_map(|it| &it.servers).filter(|_| !compared_with_data);
+    let refusing = servers.find(|it| it.why.iter().any(|it| it.contains(KEYS_REFUSED)));
+    let live = live.or(refusing.map(|it| format!("{} refuses these keys", it.name)));
     VerifiedKeys {
+        compared_with_data,
         attempt: header.generation.attempt,
         intent: header.generation.intent.to_string(),
         created: header.created.to_string(),

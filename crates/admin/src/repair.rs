@@ -112,7 +112,7 @@ pub async fn delete_copies(admin: &dyn ServerAdmin, progress: &Progress) -> Resu
     let delete = async {
         for server in current_status(admin).await?.servers {
             step(admin, RepairStep::DeleteCopies, &server.name, progress).await?;
-            progress.done(format!("{} has no copy from a recovery", server.name));
+            progress.done(format!("deleted any copies on {}", server.name));
         }
         Ok(())
     };

@@ -1,6 +1,6 @@
 //! The checks before a snapshot replaces a cluster's data, on both targets.
 
-use vaultyard_api::Status;
+use vaultyard_api::{Phase, Status};
 use vaultyard_model::Version;
 use vaultyard_runtime::failure::{Failure, Kind};
 
@@ -20,6 +20,18 @@ pub(crate) fn oldest_reader(status: &Status, version: &str) -> Result<Option<Ver
         }
         (oldest, _) => Ok(oldest),
     }
+}
+
+/// Treats available servers as ready during a paused rollout, which a restore must not wait for.
+pub(crate) fn ignoring_paused_rollout(status: Option<Status>) -> Option<Status> {
+    let mut status = status?;
+    if status.pause().is_some()
+        && status.phase == Phase::Upgrading
+        && status.servers.iter().all(|it| it.available == Some(true))
+    {
+        status.phase = Phase::Ready;
+    }
+    Some(status)
 }
 
 /// Converts the error of the restore test.

@@ -1,8 +1,10 @@
 //! Waits until a cluster is ready.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use vaultyard_api::Status;
+use vaultyard_model::status::Remedy;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 
@@ -19,7 +21,7 @@ pub(crate) async fn until_ready(
     mut is_current: impl AsyncFnMut(&Status) -> Result<bool>,
 ) -> Result<Status> {
     let mut reason = "there is no status".to_owned();
-    let mut pause = None;
+    let (mut pause, mut notes) = (None, Notes::default());
     let ready = async {
         loop {
             let Some(status) = next().await? else { continue };
@@ -29,6 +31,7 @@ pub(crate) async fn until_ready(
             if is_current(&status).await? && status.is_ready() {
                 return Ok(status);
             }
+            notes.report(&status, progress);
             let now = status.pause().map(|pause| pause.message.clone());
             if let Some(now) = now.as_ref().filter(|_| now != pause) {
                 progress.warn(format!("Note: {now}"));
@@ -39,6 +42,27 @@ pub(crate) async fn until_ready(
     let ready = tokio::time::timeout(timeout, ready).await;
     ready
         .unwrap_or_else(|_| Err(not_ready(timeout, &reason).hint(pause.as_deref().unwrap_or(hint))))
+}
+
+/// Prints once, as a lasting line, each problem that only a person can end.
+#[derive(Default)]
+pub(crate) struct Notes(BTreeSet<String>);
+
+impl Notes {
+    pub(crate) fn report(&mut self, status: &Status, progress: &Progress) {
+        // The waiting command is about to change these states, or reports them itself.
+        let expected =
+            [Remedy::Start, Remedy::Unseal, Remedy::Resume, Remedy::ResumeRollout, Remedy::Compact];
+        for condition in &status.conditions {
+            let remedy = condition
+                .remedy
+                .as_ref()
+                .filter(|it| expected.iter().all(|other| other.action() != it.action));
+            if remedy.is_some_and(|it| self.0.insert(it.command.clone())) {
+                progress.warn(format!("Note: {}", condition.message));
+            }
+        }
+    }
 }
 
 /// Returns the status, or refuses to wait for a sealed cluster.

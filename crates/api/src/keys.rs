@@ -30,6 +30,8 @@ pub struct VerifiedKeys {
     pub last_unsealed: Option<LastUnsealed>,
     /// The problems found.
     pub faults: Vec<String>,
+    /// Whether the keys were compared with the cluster's current data, which needs a leader.
+    pub compared_with_data: bool,
     /// The snapshot used for the restore test, if one was requested.
     pub proven_by: Option<String>,
 }

@@ -10,8 +10,10 @@ use std::process::Command;
 
 use listenfd::ListenFd;
 use rustix::io::{FdFlags, fcntl_dupfd_cloexec, fcntl_setfd};
+use vaultyard_model::port::clock::Clock;
 use vaultyard_model::{Cluster, Layout, ServerName};
 use vaultyard_runtime::failure::{Failure, cannot, failed};
+use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::process::Process;
 use vaultyard_target_local::process::inherited::inherited;
 use vaultyard_target_local::process::leftover::Leftover;
@@ -93,7 +95,8 @@ impl HandoverState {
     ) -> Result<Vec<(ServerName, Process)>, Failure> {
         let process = |leftover| {
             let server = name(leftover, cluster)?;
-            let process = Process::inherit(&server, &paths.server(&server), leftover);
+            let process =
+                Process::inherit(&server, &paths.server(&server), leftover, SystemClock.now());
             Some(process.map(|process| (server, process)).map_err(failed))
         };
         self.servers.iter().filter_map(process).collect()

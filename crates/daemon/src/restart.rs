@@ -5,11 +5,13 @@ use std::path::Path;
 
 use tokio::process::Command;
 use vaultyard_certificates::{Authority, Folder};
+use vaultyard_model::ClusterName;
 use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Advice, Failure, Kind, cannot, failed};
 use vaultyard_runtime::system::{self, SystemClock, SystemRandom};
 
+use crate::control::server;
 use crate::state::LocalState;
 use crate::{holds, keys, plugins, prepare, program, seal};
 
@@ -56,4 +58,16 @@ pub async fn check(directory: Option<&Path>) -> Result<(), Failure> {
     vaultyard_durable::absent(File::options().append(true).open(paths.log()))
         .map(drop)
         .map_err(cannot("write", paths.log()))
+}
+
+/// Keeps the state directory between two attempts to start, so that no other `up` takes the servers for leftovers.
+/// Returns when `down` asks this process to stop.
+pub async fn until_stopped(directory: &Path, cluster: &ClusterName) {
+    let Ok((state, _lock)) = crate::state::take(directory, cluster).await else {
+        return std::future::pending().await;
+    };
+    match server::bind(&state.paths().control_socket()) {
+        Ok(listener) => server::serve_until_told_to_stop(&listener).await,
+        Err(_) => std::future::pending().await,
+    }
 }

@@ -184,6 +184,13 @@ impl Unsealer {
         }
     }
 
+    /// Drops the cached shares, so that they are read from the store again. A pending init response is kept.
+    pub fn forget_shares(&mut self) {
+        if self.secrets.answer.is_none() {
+            (self.memory, self.secrets) = Default::default();
+        }
+    }
+
     /// Sets whether automation is paused. The server is then unsealed as usual, but never restarted or wiped.
     pub fn set_paused(&mut self, paused: bool) {
         self.paused = paused;

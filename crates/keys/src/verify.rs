@@ -100,7 +100,7 @@ pub async fn verify(
 ) -> Result<Verified, LoadError> {
     let ring = stored::load_all(cluster, store, encryption).await?;
     let unsettled = ring.is_unsettled().then_some(KeyDefect::Unsettled);
-    let keys = ring.into_current();
+    let keys = ring.current();
     let generation = keys.header.generation.clone();
     let object = ObjectName::Intent(generation.attempt);
     let intent = store.read(&object).await.map_err(|error| {
@@ -109,7 +109,12 @@ pub async fn verify(
     })?;
     let last = log.and_then(|log| log.last_of(&generation));
     let (last, other): (Option<_>, Option<_>) = match last {
-        Some((server, last)) if last.rekey == keys.header.rekey => (Some((server, last.at)), None),
+        // A restore or a rewrap stores the same shares under a new number.
+        Some((server, last))
+            if ring.keys_for_rekey(last.rekey).is_some_and(|it| it.same_shares_as(keys)) =>
+        {
+            (Some((server, last.at)), None)
+        }
         // One server that was down during the rekey unseals with the old shares and then catches up, which is no fault.
         Some((server, last))
             if log.is_some_and(|log| log.all_since(keys.header.created, last.rekey)) =>
@@ -118,7 +123,7 @@ pub async fn verify(
         }
         _ => (None, None),
     };
-    let mut faults = share_faults(&keys);
+    let mut faults = share_faults(keys);
     faults.extend(unsettled.or(other));
     faults.extend(match intent {
         None => Some(KeyDefect::NoIntent(object)),
@@ -128,7 +133,7 @@ pub async fn verify(
     });
     Ok(Verified {
         last_unsealed: last,
-        header: keys.header,
+        header: keys.header.clone(),
         store: store.describe(),
         key_storage: encryption.describe(),
         faults,

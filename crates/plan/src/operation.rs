@@ -129,7 +129,7 @@ operations! {
     Seal: "seal", Exempt(EMERGENCY),
         [-      Warn   -      -      -      -      -];
     Unseal: "unseal", Required,
-        [-      -      -      -      -      -      -];
+        [-      -      -      -      -      -      Refuse];
     RestoreSealed: "unseal --restore", Required,
         [-      -      -      -      -      -      Refuse];
     Pause: "pause", Exempt(EMERGENCY),
@@ -159,7 +159,7 @@ operations! {
     DeleteSnapshot: "snapshot delete", Required,
         [-      -      -      -      -      -      Refuse];
     Rekey: "keys rekey", Required,
-        [Refuse -      Refuse Refuse -      Refuse Refuse];
+        [Refuse Refuse Refuse Refuse -      Refuse Refuse];
     Rewrap: "keys rewrap", Exempt("it uses the encryption of the approved document"),
         [Refuse Refuse Refuse -      -      Refuse Refuse];
     AdoptKeys: "keys adopt", Exempt(KEY_HOLDER),

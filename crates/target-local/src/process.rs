@@ -191,15 +191,17 @@ impl Process {
         server: &ServerName,
         folder: &ServerFolder,
         leftover: &Leftover,
+        now: Timestamp,
     ) -> Result<Self, StartError> {
         let pid = leftover.identity.pid;
-        let held = || {
-            let record = durable::read(&folder.process())?.ok_or(io::ErrorKind::NotFound)?;
-            let record: Record = serde_json::from_slice(&record)?;
-            Ok((record, watch(pid)?, Inherited::from_pid(pid)?))
-        };
-        let held = held().map_err(|source| StartError::Watch { pid, source });
-        let (Record { since, log_from, .. }, handle, child) = held?;
+        // The record is missing if the disk was full when the server started.
+        let record = durable::read(&folder.process())
+            .ok()
+            .flatten()
+            .and_then(|it| serde_json::from_slice(&it).ok());
+        let (since, log_from) = record.map_or((now, 0), |it: Record| (it.since, it.log_from));
+        let held = || Ok((watch(pid)?, Inherited::from_pid(pid)?));
+        let (handle, child) = held().map_err(|source| StartError::Watch { pid, source })?;
         Ok(Self {
             server: server.clone(),
             folder: folder.clone(),

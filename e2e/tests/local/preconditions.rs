@@ -74,6 +74,7 @@ fn a_server_is_removed_only_after_its_audit_entries_are_delivered() {
 fn a_restart_that_cannot_complete_leaves_the_proxy_and_the_server_running() {
     let cluster = Cluster::single_server();
     let (home, servers) = (cluster.home(), cluster.home().processes().servers());
+    home.shell("rm $VAULTYARD_STATE/servers/vault-0/process.json; vaultyard restart").done();
     home.shell("echo damaged > $VAULTYARD_STATE/pki/ca/servers.crt").done();
     exits(&cluster, "restart", 5, "keeps running");
     home.shell("eval \"$(vaultyard env)\"; bao status").done();
@@ -101,4 +102,16 @@ fn an_intruder_s_token_never_works_after_a_seal_on_a_full_disk_and_a_restore() {
     run("vaultyard recover --delete-copies --yes vault");
     assert!(!evidence.exists());
     assert!(run("vaultyard snapshot delete $(cat name) --yes vault").contains("the only one"));
+}
+
+#[test]
+fn a_seal_drops_the_cached_shares() {
+    let mut cluster = Cluster::single_server();
+    exits(&cluster, "seal --reason break-in --yes vault; vaultyard keys verify", 0, "Not checked");
+    let output = cluster
+        .home()
+        .shell("mv $VAULTYARD_STATE/keys hidden; timeout 15 vaultyard unseal --yes vault");
+    assert!(output.code != Some(0) && output.stderr.contains("Note: "), "{output:#?}");
+    cluster.home().shell("mv -T hidden $VAULTYARD_STATE/keys").done();
+    cluster.wait_until_ready();
 }

@@ -15,7 +15,7 @@ use super::Kubernetes;
 use super::connect::ClusterHandle;
 use super::operations::WHY;
 use crate::repair::{self, recover};
-use crate::restore::{oldest_reader, test_failed};
+use crate::restore::{ignoring_paused_rollout, oldest_reader, test_failed};
 use crate::rollback::report_backup;
 use crate::wait::until_ready;
 use crate::{Guarded, RestorePlan, Result};
@@ -90,7 +90,7 @@ pub(super) async fn restore(
     back_up(found, progress).await?;
     found.request(Work::RestoreSnapshot { name }, "is restoring the snapshot", progress).await?;
     found.annotate(CLIENTS_BLOCKED, None).await?;
-    let next = async || found.poll().await;
+    let next = async || found.poll().await.map(ignoring_paused_rollout);
     until_ready((WAITED_FOR.unsigned_abs(), WHY), progress, next, async |_: &Status| Ok(true))
         .await?;
     progress.say(format!("{} has the data of {}", plan.cluster, plan.taken));

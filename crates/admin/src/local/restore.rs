@@ -28,7 +28,7 @@ use vaultyard_snapshots::verify::unlock;
 
 use super::{Local, needs_up, poll, stop};
 use crate::repair::recover;
-use crate::restore::{oldest_reader, test_failed};
+use crate::restore::{ignoring_paused_rollout, oldest_reader, test_failed};
 use crate::rollback::report_backup;
 use crate::wait::until_ready;
 use crate::{Guarded, RestorePlan};
@@ -170,7 +170,7 @@ async fn in_place(
     until_ready(
         (IN_PLACE, hint),
         progress,
-        async || poll(control).await,
+        async || poll(control).await.map(ignoring_paused_rollout),
         async |_: &Status| Ok(true),
     )
     .await?;

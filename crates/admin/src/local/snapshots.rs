@@ -22,7 +22,12 @@ use super::{Local, restore};
 use crate::endpoint::refuse_login_to_copy;
 use crate::guard::perform;
 use crate::snapshot_admin::{KvAccess, unknown_snapshot};
-use crate::{Guarded, RestorePlan, Result, SecretRestorePlan, SnapshotAdmin, SnapshotSession};
+use crate::{
+    Guarded, HoldAdmin, HoldKind, RestorePlan, Result, SecretRestorePlan, SnapshotAdmin,
+    SnapshotSession,
+};
+
+const UNFINISHED: &str = "; a restore is unfinished, so repeat unseal with --restore";
 
 #[async_trait(?Send)]
 impl SnapshotAdmin for Local {
@@ -97,9 +102,14 @@ impl SnapshotAdmin for Local {
     }
 
     async fn restore_sealed(&self, name: &str, progress: &Progress) -> Result<()> {
-        self.holds().await?.seal.ok_or_else(crate::restore::not_sealed)?;
+        let mut seal = self.holds().await?.seal.ok_or_else(crate::restore::not_sealed)?;
         let restore = async {
-            restore::restore(self, &restore::plan(self, name, progress).await?, progress).await
+            let plan = restore::plan(self, name, progress).await?;
+            // If this command is interrupted, `status` and `unseal` show the reason.
+            let reason = seal.reason.get_or_insert_default();
+            *reason = format!("{}{UNFINISHED}", reason.trim_end_matches(UNFINISHED));
+            self.store(HoldKind::Seal, Some(&seal)).await?;
+            restore::restore(self, &plan, progress).await
         };
         perform(self, Operation::RestoreSealed, restore).await
     }

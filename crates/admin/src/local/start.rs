@@ -82,7 +82,15 @@ pub(super) async fn until_restarted(
         tokio::time::sleep(POLL_INTERVAL).await;
         // The control socket does not respond during the switch.
         now = control.program().await.ok().filter(|now| now.began != before.began);
-        Ok(control.status().await.ok().filter(|_| now.is_some()))
+        let status = control.status().await.ok().filter(|_| now.is_some());
+        // The restart cannot restore quorum, and `recover` needs the lock.
+        match status.as_ref().and_then(Status::lost_quorum) {
+            Some(lost) => Err(Failure::text(
+                Kind::NotInTime,
+                format!("Vaultyard has restarted, but is not ready: {}", lost.message),
+            )),
+            None => Ok(status),
+        }
     };
     let hint =
         "run `vaultyard status` to check the cluster, or `vaultyard up` if it is not running";

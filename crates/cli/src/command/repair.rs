@@ -13,7 +13,7 @@ use crate::output;
 pub(super) async fn recover(common: &Common, arguments: &Recover) -> Result<ExitCode, Failure> {
     let (admin, copy) = (&*common.admin(), !arguments.without_copy);
     if arguments.delete_copies {
-        let warning = "This deletes data.before-recovery on every server. It may have the last copy of writes that a recovery has lost.";
+        let warning = "This deletes data.before-recovery, and its numbered predecessors, on every server. They may have the last copy of writes that a recovery has lost.";
         output::confirm_plan(
             common,
             warning,

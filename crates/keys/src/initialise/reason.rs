@@ -190,7 +190,8 @@ pub enum Stuck {
     Removed(ServerName),
     /// The server refuses the keys.
     #[error(
-        "{} ({why}): its data belongs to another cluster or generation, as after a forced snapshot restore. \
+        "{} ({why}): its data belongs to another cluster or generation, as after a forced snapshot restore, \
+         or the store is from before a rekey. \
          It is replaced automatically once the other servers have a quorum under these keys; otherwise restore the \
          matching store, or the matching data with `vaultyard snapshot restore`",
         KEYS_REFUSED

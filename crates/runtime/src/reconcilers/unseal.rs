@@ -100,6 +100,14 @@ impl UnsealReconciler {
 #[async_trait]
 impl Reconciler for UnsealReconciler {
     async fn reconcile(&mut self, now: Timestamp) -> ReconcileOutcome {
+        if let Some(reason) = self.holds.borrow().why_sealed() {
+            self.unsealer.forget_shares();
+            return ReconcileOutcome {
+                did: None,
+                waiting: Some(Waiting { reason, stuck: false }),
+                next: AGAIN,
+            };
+        }
         if self.unchecked {
             if let Some(foreign) = self.stores.foreign().await.first() {
                 let waiting = Waiting { reason: format!("stuck: {foreign}"), stuck: true };

@@ -41,6 +41,11 @@ fn text(found: &VerifiedKeys) -> String {
     if found.faults.is_empty() {
         lines.push("Verified     every share was decrypted and matches the record".to_owned());
     }
+    if found.faults.is_empty() && !found.compared_with_data {
+        lines.push(
+            "Not checked  whether they open the current data: that needs a leader".to_owned(),
+        );
+    }
     if let Some(snapshot) = &found.proven_by {
         let do_so = if found.recovery { "generated a root token on" } else { "unsealed" };
         lines.push(format!(

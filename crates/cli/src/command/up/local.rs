@@ -118,8 +118,11 @@ async fn in_foreground(
             // The inherited servers would exit with this process.
             Err(failure) if is_restart && failure.kind() != Kind::Interrupted => {
                 progress.warn(format!("{}; the servers keep running, retrying", failure.in_full()));
-                if tokio::time::timeout(RETRY_INTERVAL, stops.next()).await.is_ok() {
-                    return Err(failure);
+                tracing::error!("cannot complete the restart: {}", failure.in_full());
+                tokio::select! {
+                    () = tokio::time::sleep(RETRY_INTERVAL) => {}
+                    () = local::restart::until_stopped(folder, &document.cluster.name) => return Err(failure),
+                    _ = stops.next() => return Err(failure),
                 }
             }
             assembled => break assembled.inspect_err(|_| progress.end())?,

@@ -1,7 +1,9 @@
 //! Observes the facts that must be fresh when a pod is evicted.
 
 use std::net::IpAddr;
+use std::pin::pin;
 
+use futures_util::StreamExt;
 use vaultyard_api::operation;
 use vaultyard_model::ServerName;
 use vaultyard_model::port::clock::Clock;
@@ -24,8 +26,9 @@ pub(super) async fn observe(
     if let Some(leader) = leader {
         let problem = reports::key_problem(leader).await.filter(|it| !it.is_transient);
         hazards.extend(problem.map(|it| (Hazard::UnusableKeys, it.to_string())));
-        // A GitOps sync takes no lock.
-        let object = ClusterObject::new(api.clone(), names).read().await?.unwrap_or_default();
+        // A GitOps sync takes no lock. This controller may watch the object, but not get it.
+        let first = pin!(ClusterObject::new(api.clone(), names).watch()).next().await;
+        let object = first.transpose()?.flatten().unwrap_or_default();
         let is_running =
             operation::written(&object).is_some_and(|it| it.is_under_way(SystemClock.now()));
         let requested = operation::asked(&object).map(|it| it.work.operation());
