@@ -1,24 +1,22 @@
 //! The operations on a cluster's unseal keys.
 
-use std::path::{Path};
-use std::sync::{Arc};
+use std::path::Path;
+use std::sync::Arc;
 
-use async_trait::{async_trait};
-use vaultyard_api::{Phase};
+use async_trait::async_trait;
+use vaultyard_api::Phase;
 use vaultyard_api::keys::{LastUnsealed, VerifiedKeys};
 use vaultyard_api::operation::{NewShares, Rewrapped};
-use vaultyard_keys::envelope::{Keys};
-use vaultyard_keys::initialise::reason::{KEYS_REFUSED};
-use vaultyard_keys::rekey::{Wanted};
-use vaultyard_keys::verify::{Verified};
-use vaultyard_model::{Cluster};
-use vaultyard_model::port::key_storage::{KeyStore};
+use vaultyard_keys::envelope::Keys;
+use vaultyard_keys::initialise::reason::KEYS_REFUSED;
+use vaultyard_keys::rekey::Wanted;
+use vaultyard_keys::verify::Verified;
+use vaultyard_model::Cluster;
+use vaultyard_model::port::key_storage::KeyStore;
 use vaultyard_runtime::failure::{Failure, Kind};
-use vaultyard_runtime::progress::{Progress};
+use vaultyard_runtime::progress::Progress;
 
 use crate::{Admin, Result};
-
-
 
 /// Receives the accessor and the value of a root token.
 pub type ShowToken<'a> = &'a dyn Fn(&str, &str) -> Result<()>;
