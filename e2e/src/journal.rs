@@ -195,7 +195,11 @@ pub fn read_back(access: &Access, journal: &Journal) -> BTreeMap<String, Found> 
     runtime().block_on(async {
         let mut found = BTreeMap::new();
         for entry in &journal.entries {
-            let answer = client.send(Method::GET, &place(&entry.key), &Value::Null).await;
+            let mut answer = client.send(Method::GET, &place(&entry.key), &Value::Null).await;
+            // HTTP clients repeat a GET if its idle connection was closed (RFC 9112, section 9.3.1).
+            if answer.is_err() {
+                answer = client.send(Method::GET, &place(&entry.key), &Value::Null).await;
+            }
             let answer =
                 answer.unwrap_or_else(|none| panic!("{} cannot be read: {none:?}", entry.key));
             match answer.status {

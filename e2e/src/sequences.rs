@@ -17,6 +17,8 @@ const SETTINGS: &str = "{apiVersion: vaultyard.dev/v1alpha1, kind: VaultSettings
 const PACE: Pace = Pace { writers: 1, every: Duration::from_millis(300) };
 /// The time limit of a command that must succeed, and of one that may be waiting for a remedy.
 const LIMITS: [&str; 2] = ["-k 60 400", "-k 60 30"];
+const READY_TIMEOUT: Duration = Duration::from_secs(400);
+const DIAGNOSTICS: &str = "vy why; for n in 0 1 2; do vy logs $NAME-$n | tail -n 40; done";
 /// The exit code of a command that ignored SIGTERM.
 const KILLED: i32 = 137;
 
@@ -170,8 +172,8 @@ impl Driver<'_> {
 
     /// Returns the status once the cluster is ready and has no remedy, and whether that took a recovery.
     fn follow_remedies(&self) -> (Status, bool) {
-        let (mut has_recovered, mut reason) = (false, String::new());
-        let status = wait("the remedies make the cluster ready", Duration::from_secs(300), || {
+        let (mut has_recovered, mut reason, started) = (false, String::new(), Instant::now());
+        let status = wait("the remedies make the cluster ready", 2 * READY_TIMEOUT, || {
             let output = self.run("vy status --output json", LIMITS[0]);
             let Ok(status) = serde_json::from_str::<Status>(&output.stdout) else {
                 // A stopped cluster on one machine has no status.
@@ -183,6 +185,11 @@ impl Driver<'_> {
             {
                 println!("  {reason}");
             }
+            assert!(
+                started.elapsed() < READY_TIMEOUT,
+                "no remedy helps: {}",
+                self.run(DIAGNOSTICS, LIMITS[1]).stdout
+            );
             let remedy = status.conditions.iter().map(|it| &it.remedy).rfind(|it| !it.is_empty());
             let Some(remedy) = remedy else { return status.is_ready().then_some(status) };
             has_recovered |= remedy["action"] == "Recover";

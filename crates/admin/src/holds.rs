@@ -57,6 +57,16 @@ pub(crate) fn refuse_sealed(holds: &Holds) -> Result<()> {
     holds.why_sealed().map_or(Ok(()), |why| Err(Failure::text(Kind::Refused, why)))
 }
 
+/// Refuses to lift a seal that was requested after the `planned` one.
+pub(crate) fn refuse_newer_seal(holds: &Holds, planned: Option<&Hold>) -> Result<()> {
+    let times = |seal: &Hold| (seal.at, seal.repeated_at);
+    if holds.seal.as_ref().is_none_or(|it| Some(times(it)) == planned.map(times)) {
+        return Ok(());
+    }
+    Err(Failure::text(Kind::Failed, "cannot unseal: `vaultyard seal` ran after this command began")
+        .hint("the cluster stays sealed; find out why, then run `vaultyard unseal`"))
+}
+
 /// The holds of one cluster, as changed by one operator.
 pub struct HoldOperator {
     location: Location,
@@ -78,7 +88,11 @@ impl HoldOperator {
 
     /// Seals every server, and waits until that is confirmed. An earlier seal keeps its operator and reason.
     pub async fn seal(&self, reason: &str, progress: &Progress) -> Result<()> {
-        if self.store.holds().await?.seal.is_none() {
+        if let Some(earlier) = self.store.holds().await?.seal {
+            let repeated = Hold { repeated_at: Some(SystemClock.now()), ..earlier };
+            // The earlier seal holds even if this write fails.
+            self.store.store(HoldKind::Seal, Some(&repeated)).await.ok();
+        } else {
             let stored = self.store.store(HoldKind::Seal, Some(&self.hold(Some(reason)))).await;
             stored.map_err(|failure| {
                 failure.hint("nothing is sealed; `vaultyard down` also stops the servers")
@@ -103,9 +117,13 @@ impl HoldOperator {
         Ok(self.store.holds().await?.seal)
     }
 
-    /// Lifts the seal, and waits for a leader. Returns `false` if the cluster is stopped.
-    pub async fn unseal(&self, progress: &Progress) -> Result<bool> {
-        perform(&*self.store, Operation::Unseal, self.store.store(HoldKind::Seal, None)).await?;
+    /// Lifts the `planned` seal, and waits for a leader. Returns `false` if the cluster is stopped.
+    pub async fn unseal(&self, planned: Option<&Hold>, progress: &Progress) -> Result<bool> {
+        let lift = async {
+            refuse_newer_seal(&self.store.holds().await?, planned)?;
+            self.store.store(HoldKind::Seal, None).await
+        };
+        perform(&*self.store, Operation::Unseal, lift).await?;
         self.record("unseal", progress).await;
         let serves = |status: &Status| status.seal().is_none() && status.leader().is_some();
         self.until(LEADER_TIMEOUT, progress, serves).await.map_err(|why| {
@@ -149,7 +167,7 @@ impl HoldOperator {
 
     fn hold(&self, reason: Option<&str>) -> Hold {
         let (by, at) = (Some(self.operator.clone()), Some(SystemClock.now()));
-        Hold { by, at, reason: reason.map(str::to_owned), until: None }
+        Hold { by, at, reason: reason.map(str::to_owned), ..Hold::default() }
     }
 
     async fn record(&self, command: &str, progress: &Progress) {

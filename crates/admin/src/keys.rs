@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use vaultyard_api::Phase;
-use vaultyard_api::keys::{LastUnsealed, VerifiedKeys};
+use vaultyard_api::keys::{KeyProblem, LastUnsealed, VerifiedKeys};
 use vaultyard_api::operation::{NewShares, Rewrapped};
 use vaultyard_keys::envelope::Keys;
 use vaultyard_keys::initialise::reason::KEYS_REFUSED;
@@ -56,14 +56,23 @@ pub trait KeyAdmin {
 }
 
 /// Adds the running cluster's own check, which compares the keys with its data.
-pub(crate) async fn with_live_check(cluster: &dyn Admin, verified: Verified) -> VerifiedKeys {
+pub(crate) async fn with_live_check(
+    cluster: &dyn Admin,
+    verified: Verified,
+    problem: Option<KeyProblem>,
+) -> VerifiedKeys {
     let Verified { header, store, key_storage, last_unsealed, faults } = verified;
-    let live = cluster.key_problem().await.map(|it| it.reason);
+    let live = problem.map(|it| it.reason);
     let status = cluster.status().await.ok().filter(|it| it.phase != Phase::Unknown);
     let compared_with_data = status.as_ref().is_some_and(|it| it.leader().is_some());
     let mut servers = status.iter().flat_map(|it| &it.servers).filter(|_| !compared_with_data);
     let refusing = servers.find(|it| it.why.iter().any(|it| it.contains(KEYS_REFUSED)));
-    let live = live.or(refusing.map(|it| format!("{} refuses these keys", it.name)));
+    let live = live.or(refusing.map(|it| {
+        format!(
+            "{} refused the stored keys at its last attempt; it retries after they change",
+            it.name
+        )
+    }));
     VerifiedKeys {
         compared_with_data,
         attempt: header.generation.attempt,

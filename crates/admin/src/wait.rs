@@ -50,6 +50,13 @@ pub(crate) struct Notes(BTreeSet<String>);
 
 impl Notes {
     pub(crate) fn report(&mut self, status: &Status, progress: &Progress) {
+        for server in &status.servers {
+            for reason in server.why.iter().filter(|it| it.starts_with("stuck: ")) {
+                if self.0.insert(reason.clone()) {
+                    progress.warn(format!("Note: {} is {reason}", server.name));
+                }
+            }
+        }
         // The waiting command is about to change these states, or reports them itself.
         let expected =
             [Remedy::Start, Remedy::Unseal, Remedy::Resume, Remedy::ResumeRollout, Remedy::Compact];

@@ -1,8 +1,7 @@
 //! The stored form of a seal or a pause: a file in the state directory, or an annotation of the `VaultCluster`.
 
 use jiff::Timestamp;
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 use vaultyard_model::status::ConditionType;
 use vaultyard_plan::holds::{ALL_SEALED, Hold};
 
@@ -11,23 +10,31 @@ use crate::{Condition, Status};
 /// The text that lifts a hold.
 pub const LIFTED: &str = "false";
 
-#[derive(Deserialize)]
-struct StoredHold {
-    by: Option<String>,
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Hold", rename_all = "camelCase")]
+struct Fields {
     at: Option<Timestamp>,
+    by: Option<String>,
     reason: Option<String>,
     until: Option<Timestamp>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    repeated_at: Option<Timestamp>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    restoring: Option<String>,
 }
 
+#[derive(Serialize, Deserialize)]
+struct StoredHold(#[serde(with = "Fields")] Hold);
+
 /// Returns the stored form of a hold.
-pub fn encode(Hold { by, at, reason, until }: &Hold) -> String {
-    json!({"by": by, "at": at, "reason": reason, "until": until}).to_string()
+pub fn encode(hold: &Hold) -> String {
+    serde_json::json!(StoredHold(hold.clone())).to_string()
 }
 
 /// Parses a stored hold. Any other text except [`LIFTED`] is the reason of a hold, so damage never lifts one.
 pub fn decode(text: &str) -> Option<Hold> {
     match (serde_json::from_str(text), text.trim()) {
-        (Ok(StoredHold { by, at, reason, until }), _) => Some(Hold { by, at, reason, until }),
+        (Ok(StoredHold(hold)), _) => Some(hold),
         (Err(_), LIFTED) => None,
         (Err(_), text) => {
             Some(Hold { reason: (!text.is_empty()).then(|| text.to_owned()), ..Hold::default() })

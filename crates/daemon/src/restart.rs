@@ -28,6 +28,9 @@ pub(crate) async fn check_successor(local: &LocalState) -> Result<(), Failure> {
     if !version.status.success() {
         return Err(unusable(version.status.to_string()));
     }
+    if !version.stdout.starts_with(b"vaultyard ") {
+        return Err(unusable("`--version` does not print a version of Vaultyard".into()));
+    }
     let mut command = Command::new(&program);
     command
         .args(["restart", "--check", "--target=local", "--state"])

@@ -7,18 +7,20 @@ use crate::initialise::reason::{HANGS_JOINING, KEYS_REFUSED};
 /// Returns whether no quorum can have this cluster's data. `servers` holds each server's state and its unsealer's
 /// messages. A server that hangs while joining may also have foreign data without ever reporting it.
 pub fn is_lost<'a>(servers: impl IntoIterator<Item = (Option<State>, &'a [String])>) -> bool {
-    let (mut all, mut without) = (0, 0);
+    let (mut all, mut empty, mut foreign, mut is_failing) = (0, 0, 0, false);
     for (state, said) in servers {
         let says = |what| said.iter().any(|it| it.contains(what));
         all += 1;
         match state {
-            Some(State::Uninitialised) => without += 1,
-            Some(State::Sealed) if says(KEYS_REFUSED) => without += 1,
+            Some(State::Uninitialised) => empty += 1,
+            Some(State::Sealed) if says(KEYS_REFUSED) => foreign += 1,
             Some(State::Sealed) if says(HANGS_JOINING) => {}
+            // A standby that has received foreign data may stay unsealed, and fail every request.
+            None if says("answered 500") => is_failing = true,
             _ => return false,
         }
     }
-    without > all / 2
+    foreign + if is_failing { 0 } else { empty } > all / 2
 }
 
 #[cfg(test)]
@@ -37,6 +39,8 @@ mod tests {
         assert!(lost(&[refuses, refuses, hangs]) && lost(&[empty, empty, refuses]));
         assert!(lost(&[refuses]) && lost(&[empty]));
         assert!(!lost(&[refuses, hangs, hangs]), "two may only be slow");
+        let fails = (None, "it is running but answered 500: ");
+        assert!(lost(&[refuses, refuses, fails]) && !lost(&[empty, empty, fails]));
         for other in [sealed, (Some(State::Standby), ""), (Some(State::Active), ""), (None, "")] {
             assert!(!lost(&[refuses, refuses, other]), "{other:?}");
         }

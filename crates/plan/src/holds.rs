@@ -25,6 +25,10 @@ pub struct Hold {
     pub reason: Option<String>,
     /// When a pause expires. A seal never does.
     pub until: Option<Timestamp>,
+    /// When a seal was last requested again. An `unseal` that began earlier does not lift it.
+    pub repeated_at: Option<Timestamp>,
+    /// The snapshot of an `unseal --restore` that has not finished.
+    pub restoring: Option<String>,
 }
 
 /// Formats the known fields, each with a leading space.
@@ -57,7 +61,12 @@ impl Holds {
     /// Describes the seal and the command that lifts it.
     pub fn why_sealed(&self) -> Option<String> {
         let seal = self.seal.as_ref()?;
-        Some(format!("the cluster was sealed{seal}; `vaultyard unseal` unseals it"))
+        Some(match &seal.restoring {
+            None => format!("the cluster was sealed{seal}; `vaultyard unseal` unseals it"),
+            Some(name) => format!(
+                "the cluster was sealed{seal}, and a restore is unfinished; `vaultyard unseal --restore {name}` repeats it"
+            ),
+        })
     }
 
     /// Describes the pause and the command that lifts it.
@@ -151,7 +160,7 @@ mod tests {
 
     fn hold(until: Option<Timestamp>) -> Option<Hold> {
         let (by, reason) = (Some("ana".to_owned()), Some("leaked token".to_owned()));
-        Some(Hold { by, at: Some(at(0)), reason, until })
+        Some(Hold { by, at: Some(at(0)), reason, until, ..Hold::default() })
     }
 
     fn healthy() -> Status {

@@ -92,7 +92,11 @@ fn an_intruder_s_token_never_works_after_a_seal_on_a_full_disk_and_a_restore() {
     disk.fill();
     run("vaultyard pause --yes --for 1h; vaultyard seal --reason break-in --yes vault");
     disk.empty();
-    run("vaultyard unseal --restore $(cat name) --yes vault; vaultyard up --detach");
+    let overtaken = run("vaultyard unseal --restore $(cat name) --yes vault & \
+         timeout 60 sh -c 'until grep -q restoring $VAULTYARD_STATE/sealed; do sleep 0.05; done'; \
+         vaultyard seal --reason again --yes vault; ! wait $!");
+    assert!(overtaken.contains("the cluster stays sealed"), "{overtaken}");
+    run("vaultyard unseal --yes vault; vaultyard up --detach");
     assert!(
         run("eval \"$(vaultyard env)\"; ! BAO_TOKEN=$(cat token) bao token lookup").contains("403")
     );

@@ -1,8 +1,10 @@
 //! Sequences of operations and faults on one machine.
 
+use std::time::Duration;
+
 use rustix::process::Signal;
 use vaultyard_e2e::sequences::{self, SERVERS, Target};
-use vaultyard_e2e::{Access, Disk, Home, Said};
+use vaultyard_e2e::{Access, Disk, Home, Said, wait};
 
 use crate::preconditions::declare;
 
@@ -35,7 +37,11 @@ impl Target for Machine {
     fn access(&self) -> Access {
         let line =
             "eval \"$(vaultyard env)\"; echo $BAO_ADDR; echo $BAO_CACERT; vaultyard login --print";
-        Access::new(&Vec::from_iter(self.shell(line).done().lines()))
+        // Under load, the leader can change at any time.
+        let output = wait("a login works", Duration::from_secs(30), || {
+            Some(self.shell(line)).filter(|it| it.code == Some(0))
+        });
+        Access::new(&Vec::from_iter(output.stdout.lines()))
     }
 
     fn inject(&self, fault: &str, servers: &[&str]) {

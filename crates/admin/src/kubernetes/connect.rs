@@ -190,7 +190,15 @@ impl ClusterHandle {
                     self.names.operations()
                 ))
         };
-        status(&object).ok_or_else(silent)
+        let mut status = status(&object).ok_or_else(silent)?;
+        // The servers stop before the controller reports a seal.
+        if let Some(reason) = vaultyard_controllers::holds::requested(&object)
+            .why_sealed()
+            .filter(|_| status.is_ready())
+        {
+            (status.phase, status.reason) = (api::Phase::Degraded, reason);
+        }
+        Ok(status)
     }
 }
 

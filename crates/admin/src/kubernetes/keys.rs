@@ -38,7 +38,7 @@ impl KeyAdmin for Kubernetes {
         }
         let (name, (store, encryption)) = self.cluster().await?.open_keys().await?;
         let verified = verify(&name, &*store, &*encryption, None).await.map_err(failed)?;
-        Ok(with_live_check(self, verified).await)
+        Ok(with_live_check(self, verified, self.key_problem().await).await)
     }
 
     async fn load_keys(&self) -> Result<Keys> {

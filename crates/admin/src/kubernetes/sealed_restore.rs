@@ -13,6 +13,7 @@ use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::snapshots::named;
 
 use super::{Kubernetes, restore};
+use crate::holds::refuse_newer_seal;
 use crate::{Guarded, Result};
 
 const TIMEOUT: Duration = Duration::from_secs(180);
@@ -20,8 +21,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) async fn run(kubernetes: &Kubernetes, name: &str, progress: &Progress) -> Result<()> {
     let (cluster, name) = (kubernetes.cluster().await?, named(name)?.to_string());
+    let seal = cluster.holds().await?.seal;
     if !VaultCluster::new(&cluster.read().await?).annotations.clients_blocked {
-        cluster.holds().await?.seal.ok_or_else(crate::restore::not_sealed)?;
+        seal.as_ref().ok_or_else(crate::restore::not_sealed)?;
         cluster.annotate(CLIENTS_BLOCKED, Some("true")).await?;
     }
     let restore = async {
@@ -32,6 +34,7 @@ pub(super) async fn run(kubernetes: &Kubernetes, name: &str, progress: &Progress
             Ok(proxies().await.map_err(failed)?.is_empty())
         })
         .await?;
+        refuse_newer_seal(&cluster.holds().await?, seal.as_ref())?;
         cluster.annotate(SEALED, Some(LIFTED)).await?;
         until("the servers are unsealed, without clients", progress, async || {
             let status = cluster.status().await?;

@@ -47,7 +47,13 @@ impl KeyAdmin for Local {
             &*storage.encryption,
             Some(&storage.log),
         );
-        let mut keys = with_live_check(self, verified.await.map_err(failed)?).await;
+        let verified = verified.await.map_err(failed)?;
+        // `up` remembers the last rekey, also while every server is sealed.
+        let problem = match self.control()?.key_problem().await {
+            Ok(problem) => problem,
+            Err(_) => self.key_problem().await,
+        };
+        let mut keys = with_live_check(self, verified, problem).await;
         if restore && keys.faults.is_empty() {
             keys.proven_by = Some(unseal_newest_snapshot(&state, &storage, progress).await?);
         }

@@ -7,6 +7,7 @@ use vaultyard_daemon::snapshots::{repository, take};
 use vaultyard_daemon::{login, restore_test};
 use vaultyard_keys::record::Generation;
 use vaultyard_model::port::clock::Clock;
+use vaultyard_plan::holds::Hold;
 use vaultyard_plan::operation::Operation;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
@@ -26,8 +27,6 @@ use crate::{
     Guarded, HoldAdmin, HoldKind, RestorePlan, Result, SecretRestorePlan, SnapshotAdmin,
     SnapshotSession,
 };
-
-const UNFINISHED: &str = "; a restore is unfinished, so repeat unseal with --restore";
 
 #[async_trait(?Send)]
 impl SnapshotAdmin for Local {
@@ -102,14 +101,16 @@ impl SnapshotAdmin for Local {
     }
 
     async fn restore_sealed(&self, name: &str, progress: &Progress) -> Result<()> {
-        let mut seal = self.holds().await?.seal.ok_or_else(crate::restore::not_sealed)?;
+        let seal = async || self.holds().await?.seal.ok_or_else(crate::restore::not_sealed);
+        let mark = async |restoring| {
+            self.store(HoldKind::Seal, Some(&Hold { restoring, ..seal().await? })).await
+        };
+        seal().await?;
         let restore = async {
             let plan = restore::plan(self, name, progress).await?;
-            // If this command is interrupted, `status` and `unseal` show the reason.
-            let reason = seal.reason.get_or_insert_default();
-            *reason = format!("{}{UNFINISHED}", reason.trim_end_matches(UNFINISHED));
-            self.store(HoldKind::Seal, Some(&seal)).await?;
-            restore::restore(self, &plan, progress).await
+            mark(Some(plan.snapshot.to_string())).await?;
+            restore::restore(self, &plan, progress).await?;
+            mark(None).await
         };
         perform(self, Operation::RestoreSealed, restore).await
     }

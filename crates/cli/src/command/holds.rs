@@ -36,8 +36,8 @@ pub(super) async fn unseal(
     Unseal { restore, yes }: &Unseal,
 ) -> Result<ExitCode, Failure> {
     let admin = admin(common);
-    let (name, seal) = (admin.cluster_name().await?, admin.plan_unseal().await?);
-    let seal = seal.map(|seal| format!(", which was sealed{seal}")).unwrap_or_default();
+    let (name, planned) = (admin.cluster_name().await?, admin.plan_unseal().await?);
+    let seal = planned.as_ref().map(|seal| format!(", which was sealed{seal}")).unwrap_or_default();
     let warning = format!(
         "This unseals the cluster {name:?}{seal}. All tokens that have not expired work again."
     );
@@ -45,6 +45,10 @@ pub(super) async fn unseal(
 " First, all data is replaced with the snapshot {it}. Everything that was written after it is lost, and its \
          tokens and key shares become valid again. A copy of the current data is kept, if possible."
 ));
+    let unfinished = planned.as_ref().and_then(|it| it.restoring.as_ref());
+    let first = first.or(unfinished.map(|it| format!(
+        " The restore of the snapshot {it} did not finish, so clients may get the data from before it."
+    )));
     output::confirm_plan(
         common,
         &(warning + &first.unwrap_or_default()),
@@ -58,7 +62,9 @@ pub(super) async fn unseal(
         })
         .await?;
     }
-    let runs = with_progress(common, async |progress| interruptible(admin.unseal(progress)).await);
+    let runs = with_progress(common, async |progress| {
+        interruptible(admin.unseal(planned.as_ref(), progress)).await
+    });
     let state = if runs.await? { "has a leader" } else { "stopped; `vaultyard up` starts it" };
     output::note(common, format!("{name} is unsealed and {state}"))
 }
