@@ -20,7 +20,7 @@ const WARNING_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a hazard must last to refuse an operation. The status lags, and some operations are short.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a delivery waits for the lock, because a refusal would count against its release.
+/// How long a delivery waits for the lock, because nobody is there to run it again.
 const DELIVERY_TIMEOUT: Duration = Duration::from_mins(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -76,8 +76,8 @@ pub struct HoldOperator {
 
 impl HoldOperator {
     /// Returns the holds of the cluster at `location`. `operator` is the name that is recorded.
-    pub fn new(location: Location, operator: String) -> Self {
-        let store = crate::open(&location, Caller::User);
+    pub fn new(location: Location, caller: Caller, operator: String) -> Self {
+        let store = crate::open(&location, caller);
         Self { location, store, operator }
     }
 

@@ -51,6 +51,7 @@ use async_trait::async_trait;
 use tokio::sync::OnceCell;
 use vaultyard_api::Status;
 use vaultyard_controllers::{declared, version_change};
+use vaultyard_delivery::release::Policy;
 use vaultyard_manifest::Target;
 use vaultyard_model::{Cluster, Secret};
 use vaultyard_plan::operation::Operation;
@@ -220,6 +221,21 @@ impl ClusterAdmin for Kubernetes {
     async fn destroy(&self, options: DestroyOptions, progress: &Progress) -> Result<()> {
         let Some((names, document)) = destroy::find(self, options).await? else { return Ok(()) };
         destroy::remove(self.api().await?, &names, &document, options, progress).await
+    }
+
+    async fn reset_approvers(
+        &self,
+        cluster: &Cluster,
+        policy: &Policy,
+        progress: &Progress,
+    ) -> Result<()> {
+        protection::reset_approvers(
+            self.api().await?,
+            &Names::for_cluster(cluster),
+            policy,
+            progress,
+        )
+        .await
     }
 
     async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()> {

@@ -40,6 +40,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use vaultyard_api::Status;
+use vaultyard_delivery::release::Policy;
 use vaultyard_model::Cluster;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::Failure;
@@ -179,4 +180,9 @@ pub trait ClusterAdmin: SettingsAdmin + RehearsalAdmin {
 
     /// Records on the cluster, if it exists, which changes are allowed.
     async fn protect(&self, cluster: &Cluster, protection: &Protection) -> Result<()>;
+
+    /// Replaces the approvers without their consent, on a target where the cluster itself verifies approvals.
+    async fn reset_approvers(&self, _: &Cluster, _: &Policy, _: &Progress) -> Result<()> {
+        Ok(())
+    }
 }

@@ -16,6 +16,8 @@ pub struct Observation {
     pub images: Option<Images>,
     /// The pipeline that last delivered to it, on Kubernetes.
     pub pipeline: Option<String>,
+    /// Whether it is known to accept changes without an approval.
+    pub is_unprotected: bool,
     /// Whether it is running.
     pub activity: Activity,
 }
@@ -53,6 +55,21 @@ pub struct ProxyStatus {
 impl Observation {
     /// Returns the observation of a location without a running cluster.
     pub fn stopped(identity: Identity) -> Self {
-        Self { identity, document: None, images: None, pipeline: None, activity: Activity::Stopped }
+        Self {
+            identity,
+            document: None,
+            images: None,
+            pipeline: None,
+            is_unprotected: false,
+            activity: Activity::Stopped,
+        }
+    }
+}
+
+impl Activity {
+    /// Returns why only an operator can bring the cluster back: it has lost its quorum or its data.
+    pub fn disaster(&self) -> Option<&str> {
+        let Self::Running { status, .. } = self else { return None };
+        crate::rollout_progress::lost_data(status).or_else(|| Some(&status.lost_quorum()?.message))
     }
 }

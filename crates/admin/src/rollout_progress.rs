@@ -4,7 +4,8 @@ mod crashes;
 
 use std::time::{Duration, Instant};
 
-use vaultyard_api::Status;
+use vaultyard_api::{Server, Status};
+use vaultyard_keys::initialise::reason::DATA_LOST;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::progress::Progress;
 
@@ -38,16 +39,20 @@ impl<'a> RolloutProgress<'a> {
     /// Fails if the rollout is frozen, or a server is in a crash loop.
     pub(crate) fn note(&mut self, now: Status) -> Result<bool, Failure> {
         self.crashes.check(&now, self.asked.elapsed())?;
+        if let Some(reason) = lost_data(&now) {
+            return Err(Failure::text(Kind::Failed, reason));
+        }
         let late = self.asked.elapsed() > BEGIN;
         let (under_way, frozen) = (now.under_way(), now.is_frozen());
         if let Some(condition) = under_way.filter(|_| frozen && (self.begun || late)) {
             return Err(Failure::text(Kind::Failed, &condition.message)
+                .caused_by_change(has_faulty_server(&now))
                 .hint("run `vaultyard why` and `vaultyard logs` for details"));
         }
         self.begun |= under_way.is_some() && !frozen;
         let over = under_way.is_none() && (self.begun || late);
         if let Some(why) = now.failed_plugin().filter(|_| over) {
-            return Err(Failure::text(Kind::Failed, why).hint(
+            return Err(Failure::text(Kind::Failed, why).caused_by_change(true).hint(
                 "run `vaultyard plugins` to see what is running; declare a working version, or run `vaultyard rollback`",
             ));
         }
@@ -67,6 +72,25 @@ impl<'a> RolloutProgress<'a> {
     pub(crate) fn timeline(self) -> Timeline {
         self.timeline
     }
+}
+
+/// Returns whether a server has started and does not work, although it has what it needs. One that still waits for a
+/// node, a volume, its keys or quorum says nothing about the change.
+fn has_faulty_server(status: &Status) -> bool {
+    let has_started = |it: &&Server| {
+        it.sealed.is_some()
+            || it.last_end.as_ref().is_some_and(|it| !it.reason.starts_with("exit code 0"))
+    };
+    let has_quorum = status.servers.len() == 1 || status.leader().is_some();
+    has_quorum
+        && crate::guard::reported_key_problem(status).is_none()
+        && status.servers.iter().filter(has_started).any(|it| !it.why.is_empty())
+}
+
+/// Returns the report that no server has data, which only a restore can end.
+pub(crate) fn lost_data(status: &Status) -> Option<&str> {
+    let mut reasons = status.servers.iter().flat_map(|it| &it.why).chain([&status.reason]);
+    reasons.find(|it| it.contains(DATA_LOST)).map(String::as_str)
 }
 
 /// Returns whether the change concerns a server. Other changes during a rollout are only consequences.

@@ -63,7 +63,9 @@ pub(crate) trait SettingsAccess: Guarded {
 #[async_trait(?Send)]
 impl<T: SettingsAccess> SettingsAdmin for T {
     async fn settings_secrets(&self, cluster: &Cluster, settings: &Settings) -> Result<Secrets> {
-        secrets(cluster, settings, async |name, key| self.secret(cluster, name, key).await).await
+        secrets(cluster, settings, async |name, key| self.secret(cluster, name, key).await)
+            .await
+            .map_err(|it| it.caused_by_change(false))
     }
 
     async fn plan_settings(
@@ -104,10 +106,11 @@ pub(crate) async fn with_login<T>(
     let api = ServerApi::new(Arc::new(client.duplicate()), login.token.duplicate());
     client.with_token(&login.token).revoke_after(work(&api)).await.map_err(|error| match error {
         SettingsError::Invalid(errors) => bad_input(errors),
-        SettingsError::Incomplete(error) => {
-            failed(error).hint("correct these items and try again; any others were applied")
-        }
+        SettingsError::Incomplete(error) => failed(error)
+            .caused_by_change(true)
+            .hint("correct these items and try again; any others were applied"),
         SettingsError::Locked | SettingsError::Stale(_) => Failure::text(Kind::Refused, error),
+        SettingsError::Contradicted(_) => Failure::text(Kind::Failed, error).caused_by_change(true),
         // The message already includes its cause.
         error => Failure::text(Kind::Failed, error),
     })

@@ -7,7 +7,6 @@
 mod archive;
 mod kubernetes;
 mod local;
-mod redact;
 
 use std::fmt::Display;
 use std::path::Path;
@@ -26,7 +25,6 @@ use vaultyard_runtime::failure::{Failure, Kind, cannot};
 use vaultyard_runtime::http1;
 
 pub use self::archive::Missing;
-pub use self::redact::Redactor;
 use crate::{Location, Result};
 
 /// The timeout for reading one source.

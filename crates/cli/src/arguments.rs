@@ -25,7 +25,7 @@ use vaultyard_model::Version;
 pub(crate) use certificates::{Certificates, CertificatesCommand, Csr};
 pub(crate) use delivery::{
     Approve, Deliver, History, HistoryCommand, Maintenance, Promote, Reject, Releases,
-    ReleasesCommand, Rollback, Signature,
+    ReleasesCommand, ResetApprovers, Rollback, Signature,
 };
 pub(crate) use dns::{Dns, DnsCommand, DnsNaming, DnsOwnership, DnsPlan, DnsPolicy};
 pub(crate) use init::{Init, Platform};
@@ -152,6 +152,8 @@ Examples:
     Promote(Promote),
     /// Start an approved maintenance period, which allows manual changes to a protected environment
     Maintenance(Maintenance),
+    /// Replace the approvers of an environment whose approvers have lost their keys
+    ResetApprovers(ResetApprovers),
     /// Show or verify the deployment history of a pipeline's environments
     History(History),
     /// Show the status of the cluster

@@ -53,7 +53,13 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
     if let Some(name) = common.environment.clone()
         && !render::reads_pipeline(&common, &command)
     {
-        wait(delivery::select::environment(&mut common, &mut command, &name))?;
+        wait(delivery::select::environment(&mut common, &mut command, &name)).map_err(|it| match command {
+            Command::Seal(_) => it.hint(
+                "nothing is sealed; instead of --environment, select the cluster with --target kubernetes --context CONTEXT \
+                 --namespace NAMESPACE, or on its machine with --state PIPELINE_DIRECTORY/ENVIRONMENT",
+            ),
+            _ => it,
+        })?;
     }
     preflight::run(&mut common, &command)?;
     let common = &common;
@@ -73,6 +79,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Rollback(back), _) => match back.environment.as_deref() {
             Some(name) => wait(delivery::roll_back(common, name, &back)),
             None if back.restore => wait(apply::rollback::with_restore(common, &back)),
+            None if back.dry_run => Err(Failure::text(
+                Kind::BadInput,
+                "cannot use --dry-run without --restore or an environment",
+            )),
             None => wait(apply::rollback::run(common, &back.change)),
         },
         (Command::Init(init), _) => init::run(common, &init),
@@ -82,7 +92,10 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Reject(reject), _) => wait(delivery::approve::reject(common, &reject)),
         (Command::Promote(promote), _) => wait(delivery::promote(common, &promote)),
         (Command::History(history), _) => wait(delivery::history::run(common, &history)),
-        (Command::Maintenance(asked), _) => wait(delivery::maintenance(common, &asked)),
+        (Command::Maintenance(asked), _) => wait(delivery::emergency::maintenance(common, &asked)),
+        (Command::ResetApprovers(reset), _) => {
+            wait(delivery::emergency::reset_approvers(common, &reset))
+        }
         (Command::Status(status), _) => wait(status::run(common, &status)),
         (Command::Ui(ui), _) => ui::run(common, &ui),
         (Command::Why { server }, _) => wait(why::run(common, server.as_deref())),

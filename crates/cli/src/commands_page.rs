@@ -11,7 +11,7 @@ use crate::arguments::Arguments;
 const PAGE: &str = "../../docs/commands.md";
 const MORE: &str = "../../docs/commands-delivery.md";
 /// The commands of the second page.
-const OF_DELIVERY: [&str; 10] = [
+const OF_DELIVERY: [&str; 11] = [
     "init",
     "deliver",
     "releases",
@@ -19,6 +19,7 @@ const OF_DELIVERY: [&str; 10] = [
     "reject",
     "promote",
     "maintenance",
+    "reset-approvers",
     "history",
     "settings",
     "images",

@@ -8,7 +8,8 @@ use vaultyard_runtime::shell::quoted;
 use crate::arguments::{Common, PIPELINE, Target};
 
 /// The commands that work on a whole pipeline, or name their environment themselves.
-const OF_PIPELINE: [&str; 5] = ["deliver", "releases", "promote", "maintenance", "history"];
+const OF_PIPELINE: [&str; 6] =
+    ["reset-approvers", "deliver", "releases", "promote", "maintenance", "history"];
 
 /// Quotes a path for a shell.
 pub(crate) fn quoted_path(path: &Path) -> String {

@@ -54,7 +54,7 @@ impl Common {
     }
 }
 
-fn caller() -> Caller {
+pub(crate) fn caller() -> Caller {
     system::variable(DELIVERY_VARIABLE).map_or(Caller::User, |_| Caller::Delivery)
 }
 

@@ -22,5 +22,5 @@ pub async fn refuse(known: &LocalState, old: &Servers, new: &Servers) -> Result<
 /// Rejects the change if mounts would be lost. Shared by both targets.
 pub fn refuse_lost(lost: Option<versions::Lost>) -> Result<(), Failure> {
     let Some(lost) = lost else { return Ok(()) };
-    Err(DaemonError::WouldLose(lost).refused())
+    Err(DaemonError::WouldLose(lost).refused().caused_by_change(true))
 }

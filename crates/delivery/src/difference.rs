@@ -1,10 +1,10 @@
 //! The changes that a release makes to an environment's document, for review by approvers.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// A changed field. `None` means that the field is absent.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Difference {
     /// The field path, such as `spec.servers.version`.
     pub path: String,

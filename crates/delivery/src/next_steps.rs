@@ -8,7 +8,9 @@
 //! | runs the desired release verified | done, or wait until it is healthy |
 //! | has rehearsed the release for this change, or its original runs it | done |
 //! | cannot be reached, or rehearses a cluster without a leader | wait for that cluster |
-//! | was interrupted with the desired release | resume that step, regardless of windows |
+//! | is in maintenance, or rehearses a cluster that is | wait until it ends |
+//! | could not finish a step in this run | wait for the next run |
+//! | was interrupted with the desired release | resume that step, regardless of windows; a new plan needs approvals |
 //! | was interrupted with another release | switch to the desired one, or resume the step if a row below would wait |
 //! | had the release fail or rolled back | wait for an operator to promote it again |
 //! | has a predecessor or rehearsal that lacks the release or is unhealthy | wait for that environment |
@@ -124,7 +126,7 @@ impl StepPlanner<'_> {
     }
 
     fn stage(&self, environment: &Environment) -> Stage {
-        let env_state = &self.situation(&environment.name).env_state;
+        let own @ Situation { env_state, postponed, .. } = self.situation(&environment.name);
         let stage = |release: &Digest, next, goes_on| Stage {
             environment: environment.name.clone(),
             release: release.clone(),
@@ -137,7 +139,7 @@ impl StepPlanner<'_> {
         if self.has(environment) {
             return stage(self.wanted, Next::Done, false);
         }
-        if let Some(why) = self.outage(environment) {
+        if let Some(why) = self.outage(environment).or_else(|| self.obstacle(environment)) {
             return stage(self.wanted, Next::Wait(why), false);
         }
         let begin = if environment.rehearsal.is_some() { Next::Rehearse } else { Next::Apply };
@@ -146,9 +148,17 @@ impl StepPlanner<'_> {
             None => begin.clone(),
         });
         match &env_state.interrupted {
-            Some(it) if it.release == *self.wanted => stage(self.wanted, go_on(it, begin), true),
+            Some(it) if it.release == *self.wanted => match own.is_approved() {
+                Err(why) if env_state.change.is_replanned => {
+                    stage(self.wanted, Next::Wait(why), false)
+                }
+                _ => stage(self.wanted, go_on(it, begin), true),
+            },
             Some(it) if environment.rehearsal.is_none() => match next {
                 Ok(next) => stage(self.wanted, next, true),
+                Err(why) if postponed.contains_key(&it.release) => {
+                    stage(self.wanted, Next::Wait(why), false)
+                }
                 Err(_) => stage(&it.release, go_on(it, begin), true),
             },
             _ => stage(self.wanted, next.unwrap_or_else(Next::Wait), false),
@@ -167,6 +177,16 @@ impl StepPlanner<'_> {
             None => own.runs(self.wanted) && own.problem().is_none(),
         };
         has && own.env_state.frozen.is_none()
+    }
+
+    fn obstacle(&self, environment: &Environment) -> Option<Why> {
+        let original = environment.rehearsal.as_ref().map_or(&environment.name, |it| &it.of);
+        let postponed = self.situation(&environment.name).postponed.get(self.wanted);
+        self.maintenance(original).or(postponed.cloned().map(Why::Postponed))
+    }
+
+    fn maintenance(&self, name: &ClusterName) -> Option<Why> {
+        Some(Why::Maintenance(name.clone(), self.situation(name).env_state.maintenance(self.now)?))
     }
 
     /// Returns the problem with a cluster that no step here can solve. A new release may fix a reachable cluster.

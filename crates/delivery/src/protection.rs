@@ -38,7 +38,7 @@ pub struct Protection {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     formerly: Vec<String>,
     /// The policy of the last accepted release.
-    policy: Policy,
+    pub policy: Policy,
     /// The accepted releases and their acceptance times, newest first.
     accepted: Vec<(Digest, Timestamp)>,
 }

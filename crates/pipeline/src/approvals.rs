@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_delivery::approval::{
-    Accepted, Signed, Statement, Tally, Vote, Votes, enough, unattainable,
+    Accepted, MissingApprovals, Signed, Statement, Tally, Vote, Votes, enough, unattainable,
 };
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{Entry, EnvironmentState, Event};
@@ -39,7 +39,7 @@ impl Folder {
     ) -> Result<Option<Policy>, Failure> {
         let before = state.accepted.as_ref().map(|it| self.release(it)).transpose()?;
         let of = |release: &Release| release.environments.get(environment.as_str())?.policy.clone();
-        Ok(before.iter().chain(release).find_map(of))
+        Ok(state.reset_policy.clone().or_else(|| before.iter().chain(release).find_map(of)))
     }
 
     /// Refuses a release whose own policy, which applies to the next release, could not be met.
@@ -84,8 +84,30 @@ impl Folder {
             exceptions: self.signed(&Vote::Exception.subject(digest), environment)?,
             rejections: self.signed(&Vote::Rejection.subject(digest), environment)?,
         };
-        let is_void = |signed: &Signed| void.contains(&signed.id()) || is_old(signed, now);
-        Ok(votes.tally(&authors(release, &state), is_void, now))
+        void.extend(
+            votes
+                .approvals
+                .iter()
+                .chain(&votes.exceptions)
+                .filter(|it| is_old(it, now))
+                .map(Signed::id),
+        );
+        let mut addition = None;
+        for approval in &votes.approvals {
+            if !void.contains(&approval.id())
+                && let Some(effect) = self.uncovered(approval, &state, release, environment)?
+            {
+                void.insert(approval.id());
+                addition = Some(effect);
+            }
+        }
+        let mut tally = votes.tally(&authors(release, &state), |it| void.contains(&it.id()), now);
+        if let (Err(MissingApprovals::Pending(missing)), Some(effect)) =
+            (&mut tally.approvals, addition)
+        {
+            *missing += &format!("; the plan now goes beyond the one that was approved: {effect}");
+        }
+        Ok(tally)
     }
 
     /// Returns the IDs of the approvals and exceptions that become void if a change to this release starts now.
@@ -119,7 +141,7 @@ impl Folder {
         (subject, policy): (&Digest, &Policy),
         now: Timestamp,
     ) -> Result<Result<Vec<Accepted>, String>, Failure> {
-        let signed = self.recent(subject, environment, now)?;
+        let signed = self.unused(subject, environment, now)?;
         Ok(enough((subject, environment.as_str(), &[]), policy, &signed, None, now)
             .map_err(|it| it.to_string()))
     }
@@ -131,22 +153,37 @@ impl Folder {
         digest: &Digest,
         now: Timestamp,
     ) -> Result<Permit, Failure> {
-        let (release, history) = (self.stored(digest)?, self.history(environment)?);
+        let (release, state) = (self.stored(digest)?, self.state(environment)?);
         // Approvals of a maintenance count only once its start is in the log.
-        let has_begun = crate::manual::is_in_maintenance(&history, now);
-        let maintenance = self.recent(&maintenance(&release.pipeline), environment, now)?;
+        let has_begun = state.maintenance(now).is_some();
+        let maintenance = self.unused(&maintenance(&release.pipeline), environment, now)?;
         Ok(Permit {
             environment: environment.to_string(),
             release: release.text().map_err(failed)?,
             approvals: self.recent(digest, environment, now)?,
             maintenance: if has_begun { maintenance } else { Vec::new() },
-            last_good: EnvironmentState::after(&history).last_good,
+            last_good: state.last_good,
         })
     }
 
     /// Returns whether the release has an approval for any environment.
     pub(crate) fn has_votes(&self, release: &Digest) -> bool {
         self.names(APPROVALS).is_ok_and(|all| all.iter().any(|it| it.starts_with(release.short())))
+    }
+
+    /// Returns the recent approvals that are not void.
+    pub(crate) fn unused(
+        &self,
+        subject: &Digest,
+        environment: &ClusterName,
+        now: Timestamp,
+    ) -> Result<Vec<Signed>, Failure> {
+        let void = self.state(environment)?.change.void;
+        Ok(self
+            .recent(subject, environment, now)?
+            .into_iter()
+            .filter(|it| !void.contains(&it.id()))
+            .collect())
     }
 
     fn recent(

@@ -15,6 +15,8 @@ use vaultyard_runtime::failure::{Advice, Failure, bad_input, failed};
 
 use crate::approvals::authors;
 use crate::folder::APPROVALS;
+use crate::plan::Plan;
+use crate::plan::saved::PLAN;
 use crate::{Folder, PipelineError};
 
 /// The subject of an approver's decision.
@@ -32,6 +34,8 @@ pub struct Ballot<'a> {
     pub environment: ClusterName,
     /// The people who cannot approve. The caller may add those that only its own checkout shows.
     pub authors: Vec<String>,
+    /// The plan to show, which the signature covers; `None` for a rejection or a maintenance.
+    pub plan: Option<Plan>,
     subject: Subject<'a>,
     /// The digests to sign. An exception includes the approval.
     digests: Vec<Digest>,
@@ -58,6 +62,7 @@ impl Folder {
         pipeline: &Pipeline,
         named: Option<&str>,
         subject: Subject<'a>,
+        now: Timestamp,
     ) -> Result<Ballot<'a>, Failure> {
         let (release, digests) = match subject {
             Subject::Maintenance => (None, vec![maintenance(pipeline.name.as_str())]),
@@ -79,9 +84,16 @@ impl Folder {
             let policy = self.policy(&environment, &state, release.map(|it| &it.1))?;
             let authors = release.map(|release| authors(release, &state)).unwrap_or_default();
             let (digests, change) = (digests.clone(), change(&state));
+            let plan = match subject {
+                Subject::Release(release, Vote::Approval | Vote::Exception) if policy.is_some() => {
+                    Some(self.plan(release, &environment, now)?)
+                }
+                _ => None,
+            };
             ballots.extend(policy.map(|policy| Ballot {
                 environment,
                 authors,
+                plan,
                 subject,
                 digests,
                 policy,
@@ -117,11 +129,15 @@ impl Folder {
         }
         let lasts = SignedDuration::try_from(valid_for).unwrap_or(SignedDuration::MAX);
         let until = made.saturating_add(lasts).map_err(failed)?;
+        let plan = ballot.plan.as_ref().map(|it| {
+            it.plan_digest.clone().unwrap_or_else(|| Digest::compute(it.text().as_bytes()))
+        });
         let statement = |digest: &Digest| {
             let (release, environment) = (digest.clone(), ballot.environment.to_string());
             let (principal, reason) = (None, reason.to_owned());
             let statement =
                 Statement { format: FORMAT, release, environment, principal, reason, made, until };
+            let statement = plan.iter().fold(statement, Statement::with_plan);
             statement.text().map(|_| statement).map_err(bad_input)
         };
         ballot.digests.iter().map(statement).collect()
@@ -163,6 +179,9 @@ impl Folder {
             if let Some(refusal) = judged.refused.into_iter().find(|it| !lifts(it)) {
                 return Err(PipelineError::DoesNotCount(refusal).refused());
             }
+        }
+        if let Some(plan) = ballot.plan.as_ref().filter(|it| it.plan_digest.is_none()) {
+            self.attach(PLAN, &plan.text()).await?;
         }
         for (digest, signed) in digests.iter().zip(signed) {
             // No lock is needed, because this replaces nothing. A delivery may be holding it.

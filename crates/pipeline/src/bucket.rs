@@ -5,11 +5,15 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use futures_util::stream::{self, StreamExt, TryStreamExt};
+use tokio::time::sleep;
+use vaultyard_delivery::log::{Entry, Event};
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
+use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore};
 use vaultyard_runtime::failure::{Advice, Failure, cannot, failed};
 use vaultyard_runtime::faults;
@@ -20,6 +24,8 @@ use crate::{Folder, PipelineError, notify};
 
 /// The number of log entries to fetch concurrently.
 const AT_ONCE: usize = 16;
+/// The delays before the retries of a request, in milliseconds.
+const RETRY_DELAYS: [u64; 6] = [250, 750, 2_000, 4_000, 8_000, 15_000];
 
 impl Folder {
     /// Stores a release or an approval. Its name is derived from its content, so an existing one is identical.
@@ -63,11 +69,59 @@ impl Folder {
         Ok(())
     }
 
-    /// Fetches the votes that were cast during a delivery. The logs are left alone, so that a concurrent delivery is
-    /// still detected.
+    /// Fetches the votes and the emergencies that were recorded during a delivery.
     pub(crate) async fn fetch_votes(&self) -> Result<(), Failure> {
         let Some(bucket) = self.bucket.as_deref() else { return Ok(()) };
-        self.synchronise_files(bucket).await.map(drop)
+        self.synchronise_files(bucket).await?;
+        for environment in &self.environments()? {
+            self.fetch_emergencies(environment).await?;
+        }
+        Ok(())
+    }
+
+    /// Fetches the next entries if they were written without the pipeline's lock. Others are left, so that a concurrent
+    /// delivery is still detected.
+    pub(crate) async fn fetch_emergencies(&self, environment: &ClusterName) -> Result<(), Failure> {
+        let Some(bucket) = self.bucket.as_deref() else { return Ok(()) };
+        let is_emergency = |line: &Vec<u8>| {
+            let event = serde_json::from_slice::<Entry>(line).map(|it| it.event);
+            matches!(
+                event,
+                Ok(Event::Maintenance { .. }
+                    | Event::MaintenanceEnded { .. }
+                    | Event::ApproversReset { .. })
+            )
+        };
+        loop {
+            let count = self.parsed(environment)?.entries().len();
+            let name = log_entry_name(environment, count + 1);
+            let Some(line) = retried(|| bucket.read(&name, 0, PIECE)).await?.filter(is_emergency)
+            else {
+                return Ok(());
+            };
+            let _lock = self.wait_for(LOCK).await?;
+            if self.parsed(environment)?.entries().len() == count {
+                self.store_log(
+                    environment,
+                    &[self.lines(environment)?, line].concat(),
+                    count..count + 1,
+                )?;
+            }
+        }
+    }
+
+    /// Replaces a log with a longer one from the bucket.
+    fn store_log(
+        &self,
+        environment: &ClusterName,
+        text: &[u8],
+        new: std::ops::Range<usize>,
+    ) -> Result<(), Failure> {
+        self.checked(environment, text)?;
+        let file = self.environment_file(environment, "log");
+        durable::replace(&file, text, durable::PRIVATE).map_err(cannot("write", &file))?;
+        // The machine that wrote them has notified the webhook.
+        notify::pass_over(self, environment, new)
     }
 
     /// Synchronises releases and approvals, and returns the names of all objects.
@@ -76,7 +130,7 @@ impl Folder {
         bucket: &dyn SnapshotStore,
     ) -> Result<BTreeSet<String>, Failure> {
         let there: BTreeSet<_> =
-            bucket.list().await.map_err(failed)?.into_iter().map(|it| it.name).collect();
+            retried(|| bucket.list()).await?.into_iter().map(|it| it.name).collect();
         for kind in [RELEASES, APPROVALS] {
             let here = BTreeSet::from_iter(self.names(kind)?);
             let there = there.iter().filter_map(|it| it.strip_prefix(kind)?.strip_prefix('-'));
@@ -120,10 +174,7 @@ impl Folder {
             let new = objects.range(name(here + 1)..=name(99_999_999));
             let new = stream::iter(new).map(|name| read(bucket, name)).buffered(AT_ONCE);
             text.extend(new.try_concat().await?);
-            self.checked(environment, &text)?;
-            durable::replace(&file, &text, 0o600).map_err(cannot("write", &file))?;
-            // The machine that wrote them has notified the webhook.
-            notify::pass_over(self, environment, here..there)?;
+            self.store_log(environment, &text, here..there)?;
         }
         Ok(())
     }
@@ -136,7 +187,7 @@ fn log_entry_name(environment: &ClusterName, number: usize) -> String {
 async fn read(bucket: &dyn SnapshotStore, name: &str) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     loop {
-        let piece = bucket.read(name, bytes.len() as u64, PIECE).await.map_err(failed)?;
+        let piece = retried(|| bucket.read(name, bytes.len() as u64, PIECE)).await?;
         let piece = piece.ok_or(io::Error::from(io::ErrorKind::NotFound));
         let piece = piece.map_err(cannot("read", format!("{name} in {}", bucket.describe())))?;
         bytes.extend_from_slice(&piece);
@@ -147,7 +198,22 @@ async fn read(bucket: &dyn SnapshotStore, name: &str) -> Result<Vec<u8>, Failure
 }
 
 async fn create(bucket: &dyn SnapshotStore, name: &str, bytes: &[u8]) -> Result<bool, Failure> {
-    bucket.create(name, &mut Whole(bytes.len(), bytes.chunks(PIECE))).await.map_err(failed)
+    retried(|| async { bucket.create(name, &mut Whole(bytes.len(), bytes.chunks(PIECE))).await })
+        .await
+}
+
+async fn retried<T, F: Future<Output = Result<T, KeyStorageError>>>(
+    request: impl Fn() -> F,
+) -> Result<T, Failure> {
+    for delay in RETRY_DELAYS {
+        match request().await {
+            Err(error) if error.is_retryable() => sleep(Duration::from_millis(delay)).await,
+            result => return result.map_err(failed),
+        }
+    }
+    request().await.map_err(|it| {
+        failed(it).hint("run the command again when the pipeline's bucket responds; it resumes")
+    })
 }
 
 struct Whole<'a>(usize, std::slice::Chunks<'a, u8>);

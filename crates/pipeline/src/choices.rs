@@ -54,6 +54,8 @@ pub fn choices(
                  - roll forward: change the documents, run `vaultyard deliver`, and promote the release that it prints{rollback}"
             )
         }
+        Next::Wait(Why::Maintenance(name, _)) => format!("to end the maintenance early, run `vaultyard maintenance {name} --end`"),
+        Next::Wait(Why::Postponed(_)) => "the release has not failed, and keeps its approvals; run `vaultyard deliver` when the cause is fixed".to_owned(),
         Next::Wait(Why::Promotion) => {
             format!("run `vaultyard promote {release} {environment}` to continue")
         }

@@ -1,6 +1,7 @@
 //! An environment's cluster, as one release declares it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use vaultyard_admin::images::ImageOptions;
@@ -16,9 +17,10 @@ use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::progress::{Progress, Show};
 
 use crate::documents::{document, namespace, original};
+use crate::obstacles::Milestones;
 use crate::{DeliveryContext, executables};
 
-/// How long a cluster may take to become ready.
+/// How long one attempt waits until the cluster is ready. It is repeated while the cluster makes progress.
 const TIMEOUT: Duration = Duration::from_secs(600);
 const RESTART: &str = "the change affects more than the servers, so the cluster is restarted; requests fail during the restart";
 
@@ -33,7 +35,8 @@ pub(crate) struct Cluster<'a> {
     pub(crate) progress: Progress,
     pub(crate) release: Release,
     /// The digests of the binaries and libraries that the servers run, by path.
-    files: BTreeMap<String, Digest>,
+    pub(crate) files: BTreeMap<String, Digest>,
+    pub(crate) milestones: Arc<Milestones>,
 }
 
 impl DeliveryContext<'_> {
@@ -65,8 +68,12 @@ impl DeliveryContext<'_> {
         );
         request.takeover = Takeover::Fields;
         let files = release.environments.get(original.as_str()).map(|it| it.files.clone());
-        let progress =
-            Progress::to(Prefixed { environment: environment.clone(), to: self.progress.clone() });
+        let milestones = Arc::<Milestones>::default();
+        let progress = Progress::to(Prefixed {
+            environment: environment.clone(),
+            to: self.progress.clone(),
+            milestones: milestones.clone(),
+        });
         Ok(Cluster {
             context: self,
             environment,
@@ -76,6 +83,7 @@ impl DeliveryContext<'_> {
             progress,
             release: release.clone(),
             files: files.unwrap_or_default(),
+            milestones,
         })
     }
 
@@ -105,7 +113,7 @@ impl Cluster<'_> {
         if self.admin.needs_restart(&self.request.document) && self.admin.status().await.is_ok() {
             self.context.progress.done(format!("{}: {RESTART}", self.environment));
         }
-        self.admin.up(&self.request, &self.progress).await
+        self.with_retries(async || self.admin.up(&self.request, &self.progress).await).await
     }
 
     /// Stops the servers if they were started from files that this release has replaced.
@@ -122,14 +130,14 @@ impl Cluster<'_> {
     }
 
     /// Returns the plan for applying the release, as text and, if the cluster has computed it, as data.
-    pub(crate) async fn plan(&self) -> (String, Option<vaultyard_api::plan::Plan>) {
+    pub(crate) async fn plan(
+        &self,
+    ) -> Result<(String, Option<vaultyard_api::plan::Plan>), Failure> {
         if self.admin.needs_restart(&self.request.document) {
-            return (format!("Plan: {RESTART}."), None);
+            return Ok((format!("Plan: {RESTART}."), None));
         }
-        match self.admin.plan(&self.request, &self.progress).await {
-            Ok(plan) => (format!("{}\n", plan.text.trim_end()), Some(plan.changes)),
-            Err(why) => (format!("No plan: {}", why.message()), None),
-        }
+        let plan = self.admin.plan(&self.request, &self.progress).await?;
+        Ok((format!("{}\n", plan.text.trim_end()), Some(plan.changes)))
     }
 
     /// Creates this cluster as a copy of `original`. Returns false if that does not exist.
@@ -155,10 +163,12 @@ impl Cluster<'_> {
 struct Prefixed {
     environment: ClusterName,
     to: Progress,
+    milestones: Arc<Milestones>,
 }
 
 impl Show for Prefixed {
     fn done(&self, what: &str) {
+        self.milestones.note(what);
         self.to.say(format!("  {}: {what}", self.environment));
     }
 
@@ -167,6 +177,7 @@ impl Show for Prefixed {
     }
 
     fn waiting(&self, what: String) {
+        self.milestones.note(&what);
         self.to.waiting(format!("{}: {what}", self.environment));
     }
 

@@ -53,15 +53,10 @@ impl Clusters for RealClusters {
             let read = read_private(path).map_err(|error| error.to_string())?;
             Ok(Secret::new(read.to_vec()))
         };
-        let logins = checks.checks.iter().filter_map(|check| match check.login.as_ref()? {
-            CheckLogin::Token { file }
-            | CheckLogin::Userpass { password_file: file, .. }
-            | CheckLogin::AppRole { secret_id_file: file, .. }
-            | CheckLogin::Jwt { token_file: file, .. }
-            | CheckLogin::Certificate { key_file: file, .. } => Some(file),
-        });
         let secrets = Vec::from_iter(
-            logins.chain(secret_files).filter_map(|file| std::fs::read(file).ok().map(Secret::new)),
+            login_files(checks)
+                .chain(secret_files)
+                .filter_map(|file| std::fs::read(file).ok().map(Secret::new)),
         );
         let means = Means {
             secrets: &secrets,
@@ -74,6 +69,17 @@ impl Clusters for RealClusters {
         };
         Ok(run(checks, &endpoint.target()?, means).await)
     }
+}
+
+/// Returns the files with the secrets of the checks' logins.
+pub(crate) fn login_files(checks: &Verification) -> impl Iterator<Item = &PathBuf> {
+    checks.checks.iter().filter_map(|check| match check.login.as_ref()? {
+        CheckLogin::Token { file }
+        | CheckLogin::Userpass { password_file: file, .. }
+        | CheckLogin::AppRole { secret_id_file: file, .. }
+        | CheckLogin::Jwt { token_file: file, .. }
+        | CheckLogin::Certificate { key_file: file, .. } => Some(file),
+    })
 }
 
 /// Resolves names with the server that a check specifies, or with the system resolver.

@@ -109,7 +109,7 @@ impl Folder {
         release: &Release,
         environment: &ClusterName,
     ) -> Vec<Environment> {
-        let definition = release.definition.as_ref().map(ToString::to_string).unwrap_or_default();
+        let definition = crate::signers::definition(release).unwrap_or_default();
         let (pipeline, names) =
             (vaultyard_manifest::pipeline("the release", definition), self.lineage(environment));
         pipeline

@@ -16,8 +16,11 @@ pub enum PipelineError {
     #[error("cannot use {}: it is the state directory of a cluster, and a pipeline needs its own", .0.display())]
     OfACluster(PathBuf),
     /// Another command holds the lock.
-    #[error("another command is changing the pipeline in {}", .0.display())]
-    Busy(PathBuf),
+    #[error("another command is changing the pipeline in {}: {}", .0.display(), .1)]
+    Busy(PathBuf, String),
+    /// A command would create a protected environment's cluster again. Holds the value for `replacesCluster`.
+    #[error("cannot create a cluster for {0}: it is protected, and its cluster {1} is not here")]
+    RebuildNeedsApprovals(ClusterName, String),
     /// Approvals require an author, because authors may not approve their own release.
     #[error("the release requires approvals, but has no author")]
     NoAuthor,

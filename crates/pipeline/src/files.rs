@@ -32,7 +32,7 @@ pub struct PipelineFiles {
     pub warnings: BTreeSet<Diagnostic>,
     /// The files that the release was built from, except those with approvers.
     pub documents: Vec<PathBuf>,
-    /// The files with approvers.
+    /// The files with approvers and signers.
     pub approvers: Vec<PathBuf>,
 }
 
@@ -49,9 +49,8 @@ pub fn pipeline(file: &Path) -> Result<Pipeline, Failure> {
 /// # Errors
 /// The release's pipeline can no longer be parsed.
 pub fn pipeline_of(release: &Release, now: Pipeline) -> Result<Pipeline, Failure> {
-    let Some(definition) = &release.definition else { return Ok(now) };
-    let then =
-        vaultyard_manifest::pipeline("the release", definition.to_string()).map_err(wrong)?;
+    let Some(definition) = crate::signers::definition(release) else { return Ok(now) };
+    let then = vaultyard_manifest::pipeline("the release", definition).map_err(wrong)?;
     let mut environments = then.environments;
     for environment in &mut environments {
         let same = now.environments.iter().filter(|it| it.name == environment.name);
@@ -111,7 +110,10 @@ impl PipelineFiles {
         let documents =
             named.map(|it| beside(file, it)).chain([file.to_owned()]).chain(paths).collect();
         let approvers = permanent().filter_map(|it| it.approvals.as_ref());
-        let approvers = approvers.map(|it| beside(file, &it.approvers)).collect();
+        let approvers = approvers
+            .map(|it| &it.approvers)
+            .chain(pipeline.signing.as_ref().map(|it| &it.signers));
+        let approvers = approvers.map(|it| beside(file, it)).collect();
         let release = Release {
             format: FORMAT,
             pipeline: pipeline.name.as_str().to_owned(),
@@ -218,6 +220,25 @@ pub(crate) fn signers(file: &Path) -> Result<(Approvers, String), Failure> {
 /// Parses the checks in this text.
 pub(crate) fn checks(name: &str, text: &str) -> Result<Verification, Failure> {
     vaultyard_manifest::verification(name, text).map_err(wrong)
+}
+
+/// Reads the approval policy that the pipeline in `file` declares for an environment.
+///
+/// # Errors
+/// It declares none, or the file with the approvers is invalid.
+pub fn declared_policy(
+    file: &Path,
+    pipeline: &Pipeline,
+    environment: &ClusterName,
+) -> Result<Policy, Failure> {
+    let approvals = pipeline
+        .environments
+        .iter()
+        .find(|it| it.name == *environment)
+        .and_then(|it| it.approvals.as_ref());
+    let approvals =
+        approvals.ok_or_else(|| PipelineError::NotProtected(environment.clone()).bad_input())?;
+    policy(approvals, &beside(file, &approvals.approvers))
 }
 
 fn policy(approvals: &Approvals, approvers: &Path) -> Result<Policy, Failure> {

@@ -2,15 +2,15 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `lock`, `*.lock` | nothing; one command at a time changes the pipeline or the logs |
+//! | `lock`, `*.lock` | the holder; one command at a time changes the pipeline or the logs |
 //! | `releases/DIGEST.json` | a release |
-//! | `releases/settings-DIGEST.json` | the compiled settings that releases refer to |
+//! | `releases/KIND-DIGEST.json` | the compiled settings, a script or a plan of a release |
 //! | `approvals/DIGEST-ENVIRONMENT-ID.json` | an approval, exception or rejection |
 //! | `notified.json` | how many entries of each log were sent to the webhook |
 //! | `metrics.prom` | the state of each environment, for the textfile collector of Prometheus' node exporter |
 //! | `binaries/` | the server binaries, for all environments |
 //! | `ENVIRONMENT.log` | the environment's audit log |
-//! | `ENVIRONMENT.plan` | the plan of the pending release |
+//! | `ENVIRONMENT.plan` | a cache of the vulnerabilities that the pending release fixes and introduces |
 //! | `ENVIRONMENT.*.yaml` | its merged document, for commands with `--environment` |
 //! | `ENVIRONMENT/` | the state directory of its cluster, under the environment's first name |
 
@@ -85,6 +85,26 @@ impl Folder {
         file: &Path,
         logs: LogCache,
     ) -> Result<Self, Failure> {
+        let mut folder = Self { logs, ..Self::locate(named, pipeline, file)? };
+        folder.synchronise().await?;
+        folder.renames = folder.read_renames(pipeline)?;
+        Ok(folder)
+    }
+
+    /// Opens the directory as it was last synchronised, for a command that must work while the bucket is down.
+    ///
+    /// # Errors
+    /// The directory belongs to a cluster, or there is no home directory.
+    pub fn open_copy(
+        named: Option<&Path>,
+        pipeline: &Pipeline,
+        file: &Path,
+    ) -> Result<Self, Failure> {
+        let folder = Self::locate(named, pipeline, file)?;
+        Ok(Self { renames: folder.read_renames(pipeline)?, ..folder })
+    }
+
+    fn locate(named: Option<&Path>, pipeline: &Pipeline, file: &Path) -> Result<Self, Failure> {
         let root = match named {
             Some(named) => std::path::absolute(named).map_err(cannot("find", named))?,
             None => {
@@ -106,10 +126,7 @@ impl Folder {
         let signing = pipeline.signing.as_ref().map(signing).transpose()?;
         let bucket = pipeline.store.as_ref().and_then(key_store::for_snapshots);
         let checkout = std::path::absolute(file).map_err(cannot("find", file))?.with_file_name("");
-        let mut folder = Self { root, checkout, signing, bucket, logs, ..Self::default() };
-        folder.synchronise().await?;
-        folder.renames = folder.read_renames(pipeline)?;
-        Ok(folder)
+        Ok(Self { root, checkout, signing, bucket, ..Self::default() })
     }
 
     /// Returns the path of the directory.
@@ -168,17 +185,26 @@ impl Folder {
     }
 
     /// Creates the directory, and locks it for as long as the returned file is open.
-    pub(crate) fn lock(&self) -> Result<File, Failure> {
+    pub(crate) fn lock(&self, command: &str) -> Result<File, Failure> {
         let (file, path) = self.lock_file("lock")?;
         match file.try_lock() {
-            Ok(()) => Ok(file),
+            Ok(()) => {}
             // Only `is_idle` takes a shared lock, and only for a moment.
             Err(TryLockError::WouldBlock) if is_shareable(&file) => {
-                file.lock().map(|()| file).map_err(cannot("lock", &path))
+                file.lock().map_err(cannot("lock", &path))?
             }
-            Err(TryLockError::WouldBlock) => Err(PipelineError::Busy(self.root.clone()).failed()),
-            Err(TryLockError::Error(error)) => Err(cannot("lock", &path)(error)),
+            Err(TryLockError::WouldBlock) => {
+                return Err(PipelineError::Busy(
+                    self.root.clone(),
+                    std::fs::read_to_string(&path).unwrap_or_default(),
+                )
+                .failed());
+            }
+            Err(TryLockError::Error(error)) => return Err(cannot("lock", &path)(error)),
         }
+        // Only a message depends on this.
+        std::fs::write(&path, format!("{command} (process {})", std::process::id())).ok();
+        Ok(file)
     }
 
     /// Returns whether no delivery is running. With a bucket that is unknown, because it may run on another machine.

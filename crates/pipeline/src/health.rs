@@ -15,7 +15,7 @@ use vaultyard_runtime::failure::{Failure, Kind};
 use crate::cluster::Cluster;
 use crate::context::{DeliveryContext, name};
 use crate::identity::Sighting;
-use crate::manual::{is_in_maintenance, protect};
+use crate::protection::{self, protect};
 use crate::settings;
 use crate::verify::Client;
 
@@ -136,6 +136,7 @@ pub(crate) async fn restore(
     else {
         return Ok(health);
     };
+    protection::ensure(context, environment, observation).await?;
     if let Activity::Held(why) = &observation.activity {
         note_unhealthy(context, environment, why).await?;
         return Ok(health);
@@ -153,7 +154,7 @@ pub(crate) async fn restore(
     if has_settled(&state, &health) {
         let remaining = match cluster.settings_drift().await {
             Ok(Some(drift)) => {
-                let action = cluster.apply_settings(settings::RETURN);
+                let action = cluster.apply_settings(settings::RETURN, None);
                 repair(&cluster, running, &drift, Some(action)).await?
             }
             Ok(None) => None,
@@ -164,7 +165,11 @@ pub(crate) async fn restore(
         health = remaining.map_or(health, Health::Degraded);
     }
     let state = context.folder.state(environment)?;
-    if health.problem().is_none() && state.unhealthy.is_some() && state.interrupted.is_none() {
+    if health.problem().is_none()
+        && state.unhealthy.is_some()
+        && state.interrupted.is_none()
+        && state.maintenance(context.clock.now()).is_none()
+    {
         // These checks start a soak, so they cannot also end it.
         if let problem @ Health::Degraded(_) = recheck(context, environment).await? {
             return Ok(problem);
@@ -181,7 +186,7 @@ async fn repair(
     action: Option<impl Future<Output = Result<(), Failure>>>,
 ) -> Result<Option<String>, Failure> {
     note_unhealthy(context, environment, problem).await?;
-    if is_in_maintenance(&context.folder.history(environment)?, context.clock.now()) {
+    if context.folder.state(environment)?.maintenance(context.clock.now()).is_some() {
         let start = format!("; start it with `vaultyard --environment {environment} up --detach`");
         let hint = if problem == STOPPED { start.as_str() } else { "" };
         return Ok(Some(format!("{problem}; nothing is restored during the maintenance{hint}")));
@@ -191,7 +196,10 @@ async fn repair(
         .progress
         .done(format!("{environment}: {problem}; restoring {}", name(context, running)));
     protect(context, environment, running).await?;
-    match action.await {
+    let Some(result) = protection::until_maintenance(context, environment, action).await else {
+        return Ok(Some(problem.to_owned()));
+    };
+    match result {
         Ok(()) => protect(context, environment, running).await?,
         Err(failure) if failure.kind() == Kind::Interrupted => return Err(failure),
         Err(failure) => {

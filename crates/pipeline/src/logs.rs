@@ -62,7 +62,7 @@ impl Folder {
     /// The log is corrupt, or there is no key.
     pub async fn sign(&self, environment: &ClusterName, now: Timestamp) -> Result<bool, Failure> {
         self.signing.as_ref().ok_or_else(|| PipelineError::NoSigning.bad_input())?;
-        let _lock = self.lock()?;
+        let _lock = self.lock("history sign")?;
         let is_needed = self.signer(environment, &*self.parsed(environment)?).is_err();
         if is_needed {
             self.note(environment, None, Event::Signed, now).await?;
@@ -136,10 +136,12 @@ impl Folder {
     }
 
     /// Loads the signing key, and checks that its signature would be trusted.
-    fn key(&self, at: Timestamp) -> Result<Option<PrivateKey>, Failure> {
+    pub(crate) fn key(&self, at: Timestamp) -> Result<Option<PrivateKey>, Failure> {
         let Some((file, signers)) = &self.signing else { return Ok(None) };
         let wrong = |why: String| PipelineError::Unreadable { file: file.clone(), why }.bad_input();
-        let key = PrivateKey::from_openssh(read_private(file).map_err(bad_input)?);
+        let hint = "this command writes to the log, so it needs the key of spec.signing.keyFile; run it where `deliver` runs";
+        let key =
+            PrivateKey::from_openssh(read_private(file).map_err(|it| bad_input(it).hint(hint))?);
         let key = key.map_err(|why| wrong(format!("not an OpenSSH private key: {why}")))?;
         signers.signer(key.public_key(), at).map_err(|why| wrong(why.to_string()))?;
         Ok(Some(key))

@@ -8,22 +8,21 @@ use std::sync::Arc;
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_admin::KubernetesLocation;
 use vaultyard_admin::images::ImageOptions;
-use vaultyard_admin::support::Redactor;
 use vaultyard_delivery::approval::{MissingApprovals, Tally};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{EnvironmentState, Event};
-use vaultyard_delivery::next_steps::{Health, Situation};
+use vaultyard_delivery::next_steps::Situation;
 use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Pipeline;
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::redact::Redactor;
 use vaultyard_runtime::system::SystemClock;
 
 use crate::documents::rehearsal_of;
 use crate::folder::APPROVALS;
 use crate::logs::{LogCache, Stamp};
-use crate::manual::maintenance_end;
 use crate::{
     DeliveryContext, EnvironmentRecord, Expectation, Folder, PipelineState, RealClusters,
     ReleaseRecord, VerifiedLog, pipeline_of,
@@ -94,7 +93,7 @@ impl PipelineReader {
             .map(|name| folder.root().join(APPROVALS).join(name));
         let mut paths = Vec::from_iter(approvals.chain([self.file.clone()]));
         for name in folder.environments()? {
-            paths.extend(["log", "plan"].map(|ending| folder.environment_file(&name, ending)));
+            paths.push(folder.environment_file(&name, "log"));
         }
         Ok(paths.iter().map(|path| Stamp::of(path)).collect())
     }
@@ -179,18 +178,16 @@ impl PipelineReader {
                 ..Tally::default()
             })
         };
-        let logs = folder.lineage(&name).into_iter().map(|name| folder.log(name));
-        let logs: Vec<_> = logs.collect::<Result<_, _>>()?;
         Ok(EnvironmentRecord {
             required: policy.map(|it| it.required.max(1)),
             rollback: folder.rollback_if_frozen(&name, &state)?,
-            maintenance_until: logs.iter().find_map(|log| maintenance_end(log.entries())),
+            maintenance_until: state.maintenance_until,
             expectation: self.expectation(folder, pipeline, &name, &state)?,
             names: folder.lineage(&name).into_iter().rev().cloned().collect(),
             situation: Situation {
                 env_state: state,
                 votes: votes.unwrap_or_else(unusable).unwrap_or_default(),
-                health: Health::default(),
+                ..Situation::default()
             },
             name,
         })

@@ -12,16 +12,19 @@ use vaultyard_settings::Settings;
 use crate::folder::RELEASES;
 use crate::{Folder, PipelineError};
 
-/// The file name prefix that distinguishes settings from releases in the same directory.
-const SETTINGS_PREFIX: &str = "settings-";
+/// The kinds of attachments, which are stored next to the releases.
+const SETTINGS: &str = "settings";
+const SCRIPT: &str = "script";
+/// The size limit of a script whose text a plan shows, in bytes.
+const MAX_SCRIPT: u64 = 64 << 10;
 
-fn settings_name(digest: &Digest) -> String {
-    format!("{SETTINGS_PREFIX}{}.json", digest.short())
+fn attachment_name(kind: &str, digest: &Digest) -> String {
+    format!("{kind}-{}.json", digest.short())
 }
 
 impl Folder {
     fn release_names(&self) -> Result<impl Iterator<Item = String>, Failure> {
-        Ok(self.names(RELEASES)?.into_iter().filter(|name| !name.starts_with(SETTINGS_PREFIX)))
+        Ok(self.names(RELEASES)?.into_iter().filter(|name| !name.contains('-')))
     }
 
     fn release_file(&self, digest: &Digest) -> PathBuf {
@@ -35,8 +38,11 @@ impl Folder {
             preview.release = Some((digest.clone(), release.clone()));
             return Ok(());
         }
-        for (digest, text) in &self.checkout_settings {
-            self.create(RELEASES, &settings_name(digest), text.as_bytes()).await?;
+        for text in self.checkout_settings.values() {
+            self.attach(SETTINGS, text).await?;
+        }
+        for text in release.scripts.iter().filter_map(|(file, digest)| self.script(file, digest)) {
+            self.attach(SCRIPT, &text).await?;
         }
         self.create(RELEASES, &format!("{}.json", digest.short()), text.as_bytes()).await
     }
@@ -86,16 +92,41 @@ impl Folder {
 
     /// Reads the settings that a release refers to.
     pub(crate) fn settings(&self, digest: &Digest) -> Result<Settings, Failure> {
-        let file = self.root().join(RELEASES).join(settings_name(digest));
-        let text = match self.checkout_settings.get(digest) {
-            Some(text) => text.clone(),
-            None => std::fs::read_to_string(&file).map_err(cannot("read", &file))?,
-        };
+        let text = self
+            .checkout_settings
+            .get(digest)
+            .cloned()
+            .map_or_else(|| self.attachment(SETTINGS, digest), Ok)?;
+        serde_json::from_str(&text).map_err(cannot("read", attachment_name(SETTINGS, digest)))
+    }
+
+    /// Returns the text of a script, if it is stored or the checkout has it.
+    pub(crate) fn script(&self, file: &str, digest: &Digest) -> Option<String> {
+        self.attachment(SCRIPT, digest).ok().or_else(|| {
+            let file = Some(self.checkout.join(file))
+                .filter(|it| it.metadata().is_ok_and(|it| it.len() <= MAX_SCRIPT))?;
+            std::fs::read_to_string(file)
+                .ok()
+                .filter(|it| Digest::compute(it.as_bytes()) == *digest)
+        })
+    }
+
+    /// Stores a text that a release, a log or an approval refers to by its digest.
+    pub(crate) async fn attach(&self, kind: &str, text: &str) -> Result<Digest, Failure> {
+        let digest = Digest::compute(text.as_bytes());
+        self.create(RELEASES, &attachment_name(kind, &digest), text.as_bytes())
+            .await
+            .map(|()| digest)
+    }
+
+    pub(crate) fn attachment(&self, kind: &str, digest: &Digest) -> Result<String, Failure> {
+        let file = self.root().join(RELEASES).join(attachment_name(kind, digest));
+        let text = std::fs::read_to_string(&file).map_err(cannot("read", &file))?;
         if Digest::compute(text.as_bytes()) != *digest {
-            let why = "these are not the settings of the release; restore the file".to_owned();
+            let why = format!("its content is not the {kind} of the release; restore the file");
             return Err(PipelineError::Unreadable { file, why }.failed());
         }
-        serde_json::from_str(&text).map_err(cannot("read", &file))
+        Ok(text)
     }
 
     /// Returns all stored releases. A corrupt one is skipped here, and refused where it is used.

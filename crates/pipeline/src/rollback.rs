@@ -12,15 +12,65 @@ use vaultyard_runtime::rollback::restore::{Decision, Restore};
 use crate::cluster::Cluster;
 use crate::context::name;
 use crate::documents::declared;
-use crate::manual::is_in_maintenance;
+use crate::plan::{Plan, live};
 use crate::{DeliveryContext, Operator, PipelineError, failed_release, identity, notify, steps};
 
-/// How a rollback treats data that the earlier release cannot read.
-pub enum Data {
-    /// The rollback is refused.
-    Keep,
-    /// The snapshot from before the upgrade is restored, if [`plan_restore`] found that necessary.
-    Restore(Option<Restore>),
+/// A rollback that an operator can confirm.
+pub struct RollbackPlan {
+    /// The name of the earlier release.
+    pub release: String,
+    /// The changes.
+    pub plan: Plan,
+    /// The restore that the earlier version needs, and a description of what it loses.
+    pub restore: Option<(Restore, String)>,
+    to: Digest,
+    may_restore: bool,
+}
+
+/// Plans a rollback from `context.release`. With `may_restore`, it may lose data that the earlier release cannot read.
+///
+/// # Errors
+/// There is no such release, or the rollback is not possible.
+pub async fn plan_rollback(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    to: Option<Digest>,
+    may_restore: bool,
+) -> Result<RollbackPlan, Failure> {
+    identity::require(context, environment).await?;
+    let history = context.folder.history(environment)?;
+    let to = rollback_target(
+        context,
+        environment,
+        (&history, &EnvironmentState::after(&history)),
+        to,
+        may_restore,
+    )?;
+    match failed_release::barred(context, environment, &history, &to)? {
+        Some(RollbackClass::Restore { .. }) if may_restore => {}
+        Some(class) => {
+            let restores = matches!(class, RollbackClass::Restore { kept: Before::Snapshot, .. });
+            let (environment, why) = (environment.clone(), class.to_string());
+            return Err(PipelineError::NoRollback { environment, why, restores }.refused());
+        }
+        None => {}
+    }
+    let restore =
+        if may_restore { plan_restore(context, environment, &history, &to).await? } else { None };
+    let plan = match restore {
+        // The snapshot replaces the settings too.
+        Some(_) => Plan::default(),
+        None => {
+            live::rollback(
+                context,
+                environment,
+                &context.folder.release(&to)?,
+                left(context, &history, &to)?,
+            )
+            .await?
+        }
+    };
+    Ok(RollbackPlan { release: name(context, &to), plan, restore, to, may_restore })
 }
 
 /// Returns the release that a rollback goes to: `named`, else the last one verified in the environment.
@@ -56,24 +106,18 @@ fn rollback_target(
 }
 
 /// Returns the restore that a rollback needs, and a description of what it loses; `None` if it needs no restore.
-///
-/// # Errors
-/// There is no such release, or its snapshot cannot be restored.
-pub async fn plan_restore(
+async fn plan_restore(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
-    to: Option<Digest>,
+    history: &[Entry],
+    to: &Digest,
 ) -> Result<Option<(Restore, String)>, Failure> {
-    let history = context.folder.history(environment)?;
-    let state = EnvironmentState::after(&history);
-    let to = rollback_target(context, environment, (&history, &state), to, true)?;
-    let old = context.folder.release(&to)?;
+    let old = context.folder.release(to)?;
     let version = |release: &Release| declared(release, environment).map(|it| it.servers.version);
-    if version(&left(context, &history, &to)?)? == version(&old)? {
+    if version(&left(context, history, to)?)? == version(&old)? {
         return Ok(None);
     }
-    let Cluster { admin, request, progress, .. } =
-        old_cluster(context, environment, &history, &to)?;
+    let Cluster { admin, request, progress, .. } = old_cluster(context, environment, history, to)?;
     let Decision::Restore(restore) = admin.declared().await?.decide_restore()? else {
         return Ok(None);
     };
@@ -103,38 +147,28 @@ fn old_cluster<'a>(
     Ok(cluster)
 }
 
-/// Rolls an environment back from `context.release`, and returns the name of the earlier release.
+/// Rolls an environment back from `context.release`, and describes what remains of that release.
 ///
 /// # Errors
-/// There is no such release, the rollback would lose data that must be kept, or it fails too.
+/// The environment has changed since the plan, or the rollback fails too.
 pub async fn roll_back(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
-    to: Option<Digest>,
-    data: Data,
+    planned: RollbackPlan,
     Operator { name: by, reason }: Operator,
-) -> Result<String, Failure> {
-    let _lock = context.folder.lock()?;
-    identity::require(context, environment).await?;
-    let (history, from) = (context.folder.history(environment)?, &context.release.0);
-    let env_state = EnvironmentState::after(&history);
-    let (may_restore, restore) = match data {
-        Data::Keep => (false, None),
-        Data::Restore(restore) => (true, restore),
-    };
-    let to = rollback_target(context, environment, (&history, &env_state), to, may_restore)?;
-    match failed_release::barred(context, environment, &history, &to)? {
-        Some(RollbackClass::Restore { .. }) if may_restore => {}
-        Some(class) => {
-            let restores = matches!(class, RollbackClass::Restore { kept: Before::Snapshot, .. });
-            let (environment, why) = (environment.clone(), class.to_string());
-            return Err(PipelineError::NoRollback { environment, why, restores }.refused());
-        }
-        None => {}
+) -> Result<Vec<String>, Failure> {
+    let (_lock, from) = (context.folder.lock("rollback")?, &context.release.0);
+    let (history, env_state) =
+        (context.folder.history(environment)?, context.folder.state(environment)?);
+    if context.folder.running(environment)?.0 != *from {
+        return Err(PipelineError::ChangedMeanwhile(environment.clone()).refused());
     }
+    let RollbackPlan { plan, restore, to, may_restore, .. } = planned;
+    let limit = Some(&plan.scope).filter(|_| !may_restore && plan.has_live_settings());
+    let restore = restore.map(|(restore, _)| restore);
     let is_protected =
         restore.is_some() && context.folder.policy(environment, &env_state, None)?.is_some();
-    if is_protected && !is_in_maintenance(&history, context.clock.now()) {
+    if is_protected && env_state.maintenance(context.clock.now()).is_none() {
         return Err(PipelineError::NeedsMaintenance(environment.clone()).refused());
     }
     let event =
@@ -149,7 +183,7 @@ pub async fn roll_back(
         // The cluster may have changed since the plan, and a snapshot must never be restored twice.
         match (admin.declared().await?.decide_restore(), restore) {
             (Ok(Decision::Restore(now)), Some(planned)) if now == planned => {
-                admin.roll_back(&now, &request, &progress).await?
+                admin.roll_back(&now, &request, &progress).await.map_err(Failure::after_changes)?
             }
             (Ok(Decision::Done), _) => admin.finish_rollback(request.timeout, &progress).await?,
             (_, Some(_)) => {
@@ -158,12 +192,20 @@ pub async fn roll_back(
             (_, None) => {}
         }
     }
-    let deploy = async || match steps::apply(context, environment, &to).await? {
-        Ok(()) => steps::check(context, environment, &to).await,
-        failure => Ok(failure),
-    };
+    let deploy =
+        async || match steps::apply(context, environment, &to, crate::settings::ROLLBACK, limit)
+            .await?
+        {
+            Ok(()) => steps::check(context, environment, &to).await,
+            failure => Ok(failure),
+        };
     let deployed = deploy().await;
     notify::send_pending(context).await;
-    deployed?.map_err(|why| PipelineError::Command(why).failed())?;
-    Ok(name(context, &to))
+    let hint = format!(
+        "the rollback is logged; run `vaultyard rollback {environment}` again to finish it"
+    );
+    deployed
+        .map_err(|it| Failure::text(it.kind(), it.after_changes().in_full()).hint(hint))?
+        .map_err(|why| PipelineError::Command(why).failed())?;
+    crate::remains::describe(context, environment, &context.folder.state(environment)?)
 }

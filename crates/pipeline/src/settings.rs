@@ -2,25 +2,47 @@
 
 use vaultyard_delivery::log::Event;
 use vaultyard_model::ClusterName;
-use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_settings::{Options, Plan, Secrets, Settings};
 
 use crate::cluster::Cluster;
 use crate::documents::original;
+use crate::plan::Scope;
 
 /// The maximum number of drifted items to list in the log.
 const MAX_NAMED: usize = 10;
 /// The options for reapplying earlier settings, whose `remove` list may name items that now hold new data.
-pub(crate) const RETURN: Options = Options { rehearsal: false, rollback: true };
+pub(crate) const RETURN: Options = Options { rehearsal: false, rollback: true, keep_drift: false };
+/// The options for a rollback, which undoes only what the release did.
+pub(crate) const ROLLBACK: Options = Options { keep_drift: true, ..RETURN };
 /// The options for a rehearsal copy.
-pub(crate) const REHEARSAL: Options = Options { rehearsal: true, rollback: false };
+pub(crate) const REHEARSAL: Options =
+    Options { rehearsal: true, rollback: false, keep_drift: false };
 
 impl Cluster<'_> {
-    /// Applies the release's settings.
-    pub(crate) async fn apply_settings(&self, options: Options) -> Result<(), Failure> {
-        let Some((plan, secrets)) = self.plan_settings(options).await? else { return Ok(()) };
-        plan.summary.warnings.iter().for_each(|it| self.progress.warn(format!("warning: {it}")));
-        self.admin.apply_settings(plan, &secrets, &self.progress).await.map(drop)
+    /// Applies the release's settings, unless that would exceed `limit`.
+    pub(crate) async fn apply_settings(
+        &self,
+        options: Options,
+        limit: Option<&Scope>,
+    ) -> Result<(), Failure> {
+        self.with_retries(async || {
+            let Some((plan, secrets)) = self.plan_settings(options).await? else { return Ok(()) };
+            if let Some(effect) =
+                limit.and_then(|it| plan.summary.effects.beyond(&it.settings).next())
+            {
+                return Err(Failure::text(
+                    Kind::Refused,
+                    format!("cannot apply the settings: the plan did not show that {effect}"),
+                ));
+            }
+            plan.summary
+                .warnings
+                .iter()
+                .for_each(|it| self.progress.warn(format!("warning: {it}")));
+            self.admin.apply_settings(plan, &secrets, &self.progress).await.map(drop)
+        })
+        .await
     }
 
     /// Describes how the cluster differs from the release's settings.
@@ -42,7 +64,10 @@ impl Cluster<'_> {
     }
 
     /// Returns `None` if the pipeline does not manage this cluster's settings.
-    async fn plan_settings(&self, options: Options) -> Result<Option<(Plan, Secrets)>, Failure> {
+    pub(crate) async fn plan_settings(
+        &self,
+        options: Options,
+    ) -> Result<Option<(Plan, Secrets)>, Failure> {
         let original = original(self.context.pipeline, self.environment);
         let settings = match self.release.settings_of(original.as_str()) {
             Some(digest) => self.context.folder.settings(digest)?,

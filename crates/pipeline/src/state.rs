@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use jiff::Timestamp;
-use vaultyard_admin::support::Redactor;
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::log::{Entry, Event, Log};
 use vaultyard_delivery::next_steps::{Health, Situation, Stage, next_steps};
@@ -13,6 +12,7 @@ use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Pipeline;
 use vaultyard_plan::rollback_class::RollbackClass;
 use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::redact::Redactor;
 use vaultyard_settings::Settings;
 
 use crate::{Expectation, Folder, Plan};
@@ -140,12 +140,18 @@ impl PipelineState {
         let history = Vec::from_iter(self.entries(environment).cloned());
         let state = &environment.situation.env_state;
         let is_pending = self.releases.first().is_some_and(|it| it.digest == *release)
-            && (state.running.as_ref() != Some(release) || state.change.destination().is_some());
+            && (state.running.as_ref() != Some(release)
+                || state.change.destination().is_some()
+                || state.change.is_replanned);
         let is_of_it = |entry: &Entry| entry.release.as_ref() == Some(release);
         let accepted = history
             .iter()
             .rposition(|it| is_of_it(it) && matches!(it.event, Event::Accepted { .. }));
-        let end = accepted.or_else(|| history.iter().rposition(is_of_it)).filter(|_| !is_pending);
+        // Its own rules were not in force yet.
+        let end = accepted
+            .map(|it| it.saturating_sub(1))
+            .or_else(|| history.iter().rposition(is_of_it))
+            .filter(|_| !is_pending);
         let (history, at) =
             end.map_or((&history[..], now), |end| (&history[..=end], history[end].at));
         let folder = self.folder();

@@ -10,12 +10,12 @@ use vaultyard_runtime::faults;
 use vaultyard_settings::Options;
 
 use crate::context::{DeliveryContext, name};
-use crate::manual::protect;
+use crate::plan::Scope;
+use crate::protection::protect;
 use crate::rehearsal::rehearse;
-use crate::verify::Client;
-use crate::{PipelineError, failed_release, identity};
+use crate::{PipelineError, failed_release, identity, settings, verify};
 
-/// Runs one step. `Ok(Err)` means that the release failed, which is logged.
+/// Runs one step. `Ok(Err)` means that the release failed, which is logged. After `Err`, the step can be resumed.
 pub(crate) async fn take(
     context: &DeliveryContext<'_>,
     stage: &Stage,
@@ -25,8 +25,14 @@ pub(crate) async fn take(
     match stage.next {
         Next::Apply => {
             context.progress.waiting(format!("deploying {release} to {environment}"));
+            if is_rollback(context, environment, &stage.release)? {
+                return apply(context, environment, &stage.release, settings::ROLLBACK, None).await;
+            }
+            let cluster = context.cluster(environment, &context.folder.release(&stage.release)?)?;
+            cluster.check_prerequisites(&context.folder.state(environment)?).await?;
             accept(context, environment, &stage.release).await?;
-            apply(context, environment, &stage.release).await
+            let limit = context.folder.limit(environment)?;
+            apply(context, environment, &stage.release, Options::default(), limit.as_ref()).await
         }
         Next::Verify => {
             context.progress.waiting(format!("verifying {release} in {environment}"));
@@ -81,7 +87,22 @@ fn approvals(
     Ok((approvals.into_iter().map(Approved::from).collect(), tally.exception))
 }
 
-/// Logs that the release may be applied, unless an interrupted step or a rollback is being resumed.
+/// Returns whether applying this release continues a rollback.
+pub(crate) fn is_rollback(
+    context: &DeliveryContext<'_>,
+    environment: &ClusterName,
+    digest: &Digest,
+) -> Result<bool, Failure> {
+    let history = context.folder.history(environment)?;
+    let state = EnvironmentState::after(&history);
+    let is_resumed = state.change.destination().is_none()
+        && state.interrupted.is_some_and(|it| it.release == *digest);
+    Ok(is_resumed
+        && (state.accepted.as_ref() != Some(digest)
+            || failed_release::under_way(&history).is_some()))
+}
+
+/// Logs that the release may be applied, unless an interrupted step is resumed under the same plan.
 async fn accept(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
@@ -89,7 +110,10 @@ async fn accept(
 ) -> Result<(), Failure> {
     let state = context.folder.state(environment)?;
     let destination = state.change.destination().cloned();
-    if destination.is_none() && state.interrupted.is_some_and(|it| it.release == *digest) {
+    if destination.is_none()
+        && !state.change.is_replanned
+        && state.interrupted.is_some_and(|it| it.release == *digest)
+    {
         return Ok(());
     }
     let (approvals, exception) = approvals(context, environment)?;
@@ -118,31 +142,27 @@ pub(crate) async fn apply(
     context: &DeliveryContext<'_>,
     environment: &ClusterName,
     digest: &Digest,
+    options: Options,
+    limit: Option<&Scope>,
 ) -> Result<Result<(), String>, Failure> {
-    let release = context.folder.release(digest)?;
-    let cluster = context.cluster(environment, &release)?;
-    context.note(environment, digest, Event::Began).await?;
-    protect(context, environment, digest).await?;
-    let history = context.folder.history(environment)?;
-    let state = EnvironmentState::after(&history);
-    if let Some(running) = &state.running {
+    let cluster = context.cluster(environment, &context.folder.release(digest)?)?;
+    // A step that is postponed again and again must not fill the log.
+    if context.folder.history(environment)?.last().is_none_or(|it| it.event != Event::Began) {
+        context.note(environment, digest, Event::Began).await?;
+    }
+    cluster.with_retries(async || protect(context, environment, digest).await).await?;
+    if let Some(running) = &context.folder.state(environment)?.running {
         cluster.stop_if_replaced(&context.folder.release(running)?).await?;
     }
     let mut applied = cluster.apply().await;
     // If this fails, the next delivery records the cluster.
     if let Ok(observation) = cluster.observe().await {
         identity::record(context, environment, &observation.identity).await?;
-        // A seal or a pause is not a fault of the release. A later call resumes.
-        if matches!(observation.activity, vaultyard_admin::Activity::Held(_)) && applied.is_err() {
-            return applied.map(Ok);
-        }
     }
+    // The cluster may be new. It is protected even if it is not ready, as while it waits for a restore.
+    applied = applied.and(protect(context, environment, digest).await);
     if applied.is_ok() {
-        // The cluster may not have existed before.
-        protect(context, environment, digest).await?;
-        let rollback = state.accepted.as_ref() != Some(digest)
-            || failed_release::under_way(&history).is_some();
-        applied = cluster.apply_settings(Options { rollback, rehearsal: false }).await;
+        applied = cluster.apply_settings(options, limit).await;
     }
     match applied {
         Ok(()) => {
@@ -150,15 +170,14 @@ pub(crate) async fn apply(
             context.progress.done(format!("{environment} runs {}", name(context, digest)));
             Ok(Ok(()))
         }
-        // The next call resumes.
-        Err(failure) if failure.kind() == Kind::Interrupted => Err(failure),
-        Err(failure) => {
-            let reason = context.report(environment, &failure);
+        Err(failure) if cluster.is_at_fault(&failure).await => {
+            let reason = context.report(environment, &failure.after_changes());
             context
                 .note(environment, digest, Event::VerificationFailed { reason: reason.clone() })
                 .await?;
             Ok(Err(reason))
         }
+        Err(failure) => Err(failure),
     }
 }
 
@@ -171,7 +190,7 @@ pub(crate) async fn check(
     let release = context.folder.release(digest)?;
     let cluster = context.cluster(environment, &release)?;
     let verified = match cluster.until_usable(digest).await {
-        Ok(()) => Client::new(&cluster).await?.verify().await,
+        Ok(()) => verify::verdict(&cluster).await?,
         Err(failure) if failure.kind() == Kind::NotInTime => {
             Err(context.report(environment, &failure))
         }

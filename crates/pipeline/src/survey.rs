@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::identity::Place;
 use vaultyard_delivery::next_steps::{
     Health, Next, Situation, Stage, Why, has_arrived, next_steps,
@@ -14,11 +15,18 @@ use vaultyard_runtime::images::gate::Inventories;
 use crate::context::name;
 use crate::history::Preview;
 use crate::identity::{self, Sightings};
-use crate::manual::is_in_maintenance;
 use crate::{Checkout, DeliveryContext, Plan, health, order, plan, proposal, verdicts};
 
-/// The health of each environment. One that is missing was just changed, and counts as healthy.
-pub(crate) type Healths = BTreeMap<ClusterName, Health>;
+/// What one run has found that is not in the logs.
+#[derive(Default)]
+pub(crate) struct Run {
+    /// The health of each environment. One that is missing was just changed, and counts as healthy.
+    pub(crate) healths: BTreeMap<ClusterName, Health>,
+    /// See [`Situation::postponed`].
+    pub(crate) postponed: BTreeMap<ClusterName, BTreeMap<Digest, String>>,
+    /// The failures, and the actions taken in response.
+    pub(crate) failed: Vec<String>,
+}
 
 /// The state of a release in its pipeline.
 pub struct Ending {
@@ -42,6 +50,8 @@ pub struct EnvironmentReport {
     pub plan: Plan,
     /// The name of the release that it runs.
     pub running: Option<String>,
+    /// What is in force although the running release does not declare it, after a partial deployment or rollback.
+    pub remains: Vec<String>,
     /// The current or future location of the environment's cluster.
     pub place: Option<Place>,
     /// Why it is not healthy.
@@ -72,6 +82,7 @@ pub async fn preview(
     checkout: &dyn Checkout,
 ) -> Result<Ending, Failure> {
     context.folder.preview.replace(Some(Preview::default()));
+    let context = &DeliveryContext { release: crate::signers::add(context)?, ..*context };
     context.folder.refuse_abandoned(context.pipeline)?;
     if let Err(outdated) = order::refuse_outdated(context, checkout, None) {
         context.progress.warn(format!("Warning: {}", outdated.message()));
@@ -82,7 +93,13 @@ pub async fn preview(
     proposal::propose(context, content, checkout, &sightings).await?;
     record_places(context, &sightings).await?;
     observed(context, &sightings, async |stage, is_reachable| {
-        plan::for_environment(context, &stage.environment, is_reachable, &mut inventories).await
+        let environment = &stage.environment;
+        match is_reachable
+            && plan::is_pending(&context.folder.state(environment)?, &context.release, environment)
+        {
+            true => plan::live::plan(context, environment, &mut inventories).await,
+            false => context.folder.plan(&context.release, environment, context.clock.now()),
+        }
     })
     .await
 }
@@ -93,12 +110,18 @@ async fn observed(
     sightings: &Sightings,
     mut plan: impl AsyncFnMut(&Stage, bool) -> Result<Plan, Failure>,
 ) -> Result<Ending, Failure> {
-    let mut healths = Healths::new();
-    for (name, sighting) in sightings.iter().filter(|(_, sighting)| sighting.is_ok()) {
-        healths.insert(name.clone(), health::inspect(context, name, sighting).await?);
+    for (name, ..) in crate::rehearsal::copies(context)? {
+        context.progress.warn(format!(
+            "Note: {name} holds a copy of real data, until `vaultyard deliver` destroys it"
+        ));
     }
-    let plan = async |stage: &Stage| plan(stage, healths.contains_key(&stage.environment)).await;
-    let mut ending = ending(context, &healths, Vec::new(), plan).await?;
+    let mut run = Run::default();
+    for (name, sighting) in sightings.iter().filter(|(_, sighting)| sighting.is_ok()) {
+        run.healths.insert(name.clone(), health::inspect(context, name, sighting).await?);
+    }
+    let plan =
+        async |stage: &Stage| plan(stage, run.healths.contains_key(&stage.environment)).await;
+    let mut ending = ending(context, &run, plan).await?;
     for EnvironmentReport { stage, problem, .. } in &mut ending.environments {
         let Some(Err(why)) = sightings.get(&stage.environment) else { continue };
         (*problem, ending.arrived) = (Some(why.clone()), false);
@@ -138,7 +161,7 @@ async fn find_all(context: &DeliveryContext<'_>) -> Sightings {
 /// Returns the next step for each environment, and the state that it was derived from.
 pub(crate) fn stages(
     context: &DeliveryContext<'_>,
-    healths: &Healths,
+    run: &Run,
 ) -> Result<(Vec<Stage>, BTreeMap<ClusterName, Situation>), Failure> {
     let DeliveryContext { folder, pipeline, release, .. } = context;
     let (now, mut situations) = (context.clock.now(), BTreeMap::new());
@@ -148,20 +171,23 @@ pub(crate) fn stages(
         if env_state.change.destination().is_some() {
             env_state.leave_cluster();
         }
-        let (votes, health) = (folder.tally(&name, release, now)?, healths.get(&name).cloned());
-        situations.insert(name, Situation { env_state, votes, health: health.unwrap_or_default() });
+        let (votes, health) = (folder.tally(&name, release, now)?, run.healths.get(&name).cloned());
+        let postponed = run.postponed.get(&name).cloned().unwrap_or_default();
+        situations.insert(
+            name,
+            Situation { env_state, votes, postponed, health: health.unwrap_or_default() },
+        );
     }
     Ok((next_steps(pipeline, &release.0, &situations, now), situations))
 }
 
-/// Builds the report. `failed` are the failures of this run; earlier ones are repeated until an operator decides.
+/// Builds the report. Failures of earlier runs are repeated until an operator decides.
 pub(crate) async fn ending(
     context: &DeliveryContext<'_>,
-    healths: &Healths,
-    mut failed: Vec<String>,
+    run: &Run,
     mut plan: impl AsyncFnMut(&Stage) -> Result<Plan, Failure>,
 ) -> Result<Ending, Failure> {
-    let (stages, situations) = stages(context, healths)?;
+    let ((stages, situations), mut failed) = (stages(context, run)?, run.failed.clone());
     let (arrived, is_repeated) = (has_arrived(context.pipeline, &stages), failed.is_empty());
     let mut environments = Vec::new();
     for stage in stages {
@@ -177,15 +203,16 @@ pub(crate) async fn ending(
             (Next::Wait(why), _) if why.is_failure() && failed_here => {
                 failed.extend(is_repeated.then(|| format!("{environment} {why}")));
             }
-            (_, Some(problem))
-                if !is_in_maintenance(
-                    &context.folder.history(environment)?,
-                    context.clock.now(),
-                ) =>
-            {
+            (_, Some(problem)) if state.maintenance(context.clock.now()).is_none() => {
                 failed.push(format!("{environment} is not healthy: {problem}"));
             }
             _ => {}
+        }
+        for (release, reason) in situation.postponed.iter().filter(|_| stage.next != Next::Done) {
+            failed.push(format!(
+                "{} waits in {environment}, and the next delivery resumes it: {reason}",
+                name(context, release)
+            ));
         }
         let place =
             state.change.destination().or(state.identity.as_ref()).map(|it| it.place.clone());
@@ -195,6 +222,7 @@ pub(crate) async fn ending(
         let rollback = context.folder.rollback_if_frozen(environment, state)?;
         let plan = plan(&stage).await?;
         environments.push(EnvironmentReport {
+            remains: crate::remains::describe(context, environment, state)?,
             stage,
             plan,
             running,

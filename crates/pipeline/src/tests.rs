@@ -1,6 +1,7 @@
 //! The branches of a delivery, on fake clusters.
 
 mod decisions;
+mod emergencies;
 mod environments;
 mod fake;
 mod fixture;

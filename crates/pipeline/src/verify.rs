@@ -3,15 +3,18 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use vaultyard_admin::Endpoint;
+use vaultyard_admin::{Activity, Endpoint};
+use vaultyard_keys::encryption::read_private;
 use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::SecretSource;
 use vaultyard_model::verification::{Check, ExpectedAnswer, Probe, Verification};
-use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::failure::{Failure, Kind};
 
 use crate::cluster::Cluster;
+use crate::clusters::login_files;
 use crate::documents::rehearsal_of;
 use crate::files::checks;
+use crate::obstacles::outage;
 use crate::{Clusters, executables};
 
 /// How long to wait for the first response.
@@ -32,10 +35,8 @@ pub(crate) struct Client<'a> {
 impl<'a> Client<'a> {
     pub(crate) async fn new(cluster: &Cluster<'a>) -> Result<Self, Failure> {
         let release = &cluster.release;
-        let declared = release.verification.as_deref().map(|text| checks("verification", text));
-        let (context, environment) = (cluster.context, cluster.environment);
-        let original = rehearsal_of(context.pipeline, environment).map(|it| &it.of);
-        let declared = declared.transpose()?.map(|it| it.for_environment(environment, original));
+        let (context, environment, declared) =
+            (cluster.context, cluster.environment, declared(cluster)?);
         // Requests may still be held after a change. That must not count against the declared checks.
         let checks =
             std::iter::once(answers()).chain(declared.into_iter().flat_map(|it| it.checks));
@@ -116,6 +117,54 @@ impl<'a> Client<'a> {
         // A retry would hide a failed request.
         self.verification.checks.iter_mut().for_each(|it| (it.within, it.retries) = (SERVED, 0));
         Ok(())
+    }
+}
+
+fn declared(
+    Cluster { context, environment, release, .. }: &Cluster<'_>,
+) -> Result<Option<Verification>, Failure> {
+    let declared = release.verification.as_deref().map(|text| checks("verification", text));
+    let original = rehearsal_of(context.pipeline, environment).map(|it| &it.of);
+    Ok(declared.transpose()?.map(|it| it.for_environment(environment, original)))
+}
+
+/// Fails if this machine lacks a file that the checks log in with.
+pub(crate) fn check_files(cluster: &Cluster<'_>) -> Result<(), Failure> {
+    let unreadable = |error| Failure::text(Kind::Failed, format!("cannot run the checks: {error}"));
+    declared(cluster)?
+        .iter()
+        .flat_map(login_files)
+        .try_for_each(|file| read_private(file).map(drop).map_err(unreadable))
+}
+
+/// Runs the checks. `Ok(Err)` is evidence against the release, and `Err` is a failure that has another cause.
+pub(crate) async fn verdict(cluster: &Cluster<'_>) -> Result<Result<u32, String>, Failure> {
+    let mut is_repeated = false;
+    loop {
+        let started = cluster.context.clock.now();
+        let result = Client::new(cluster).await?.verify().await;
+        if result.is_ok() {
+            return Ok(result);
+        }
+        check_files(cluster)?;
+        let activity =
+            cluster.observe().await.map_err(|it| Failure::text(Kind::Failed, it))?.activity;
+        let unavailable =
+            |reason| Failure::text(Kind::Failed, format!("cannot run the checks: {reason}"));
+        match (&activity, outage(&activity)) {
+            (_, Some(reason)) => return Err(unavailable(reason)),
+            (Activity::Running { status, since }, _)
+                if status.is_ready() && *since <= Some(started) =>
+            {
+                return Ok(result);
+            }
+            // A server has restarted or is missing. The first check waits for a leader.
+            _ if !is_repeated => is_repeated = true,
+            (Activity::Running { status, .. }, _) if status.leader().is_some() => {
+                return Ok(result);
+            }
+            _ => return Err(unavailable("the cluster has no leader")),
+        }
     }
 }
 

@@ -22,7 +22,7 @@ use crate::DeliveryContext;
 use crate::documents::{declared, original};
 
 /// The difference in vulnerabilities between two releases. Each entry has an ID and a severity.
-#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Vulnerabilities {
     /// The vulnerabilities that only the running release has.
     pub fixed: Vec<String>,

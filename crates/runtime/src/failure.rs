@@ -14,6 +14,7 @@ pub struct Failure {
     kind: Kind,
     message: String,
     hint: Option<String>,
+    is_caused_by_change: Option<bool>,
 }
 
 /// The kind of a failure, as reported by the control socket and the exit code.
@@ -39,13 +40,33 @@ impl Failure {
 
     /// Creates a failure from a message.
     pub fn text(kind: Kind, message: impl Display) -> Self {
-        Self { kind, message: message.to_string(), hint: None }
+        Self { kind, message: message.to_string(), hint: None, is_caused_by_change: None }
     }
 
     /// Adds a hint.
     pub fn hint(mut self, hint: impl Display) -> Self {
         self.hint = Some(hint.to_string());
         self
+    }
+
+    /// States whether the requested change itself is at fault, rather than its circumstances.
+    pub fn caused_by_change(self, is_caused: bool) -> Self {
+        Self { is_caused_by_change: Some(is_caused), ..self }
+    }
+
+    /// Returns whether the requested change is at fault. By default that is true for invalid input, unless it is a file
+    /// that cannot be read. Such a failure may come from another process, so only its text shows the OS error.
+    pub fn is_caused_by_change(&self) -> bool {
+        self.is_caused_by_change
+            .unwrap_or(self.kind == Kind::BadInput && !self.message.contains("(os error "))
+    }
+
+    /// Withdraws the hint that nothing was changed, for a step that follows other changes.
+    pub fn after_changes(self) -> Self {
+        let withdraw = |hint: String| {
+            Vec::from_iter(hint.split("; ").filter(|it| *it != "nothing was changed")).join("; ")
+        };
+        Self { hint: self.hint.map(withdraw).filter(|it| !it.is_empty()), ..self }
     }
 
     /// Returns the error message.
@@ -122,7 +143,7 @@ pub trait Advice: Error + Sized + 'static {
 
     /// Converts the error, with its hint.
     fn into_failure(self, kind: Kind) -> Failure {
-        Failure { kind, message: chain(&self), hint: self.advice() }
+        Failure { hint: self.advice(), ..Failure::text(kind, chain(&self)) }
     }
 
     /// Converts the error to [`Kind::Failed`].

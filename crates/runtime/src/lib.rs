@@ -27,6 +27,7 @@ pub mod plugins;
 pub mod progress;
 pub mod proxy;
 pub mod reconcilers;
+pub mod redact;
 pub mod rehearsal;
 pub mod repair;
 pub mod restore_test;

@@ -23,7 +23,7 @@ mod tests;
 mod verdicts;
 
 pub use changes::AccessChange;
-pub(crate) use changes::changes;
+pub(crate) use changes::{Comparison, changes};
 pub(crate) use confirm::confirm;
 pub(crate) use dependents::Dependents;
 pub(crate) use dependents::moved;

@@ -17,6 +17,7 @@ pub mod convert;
 mod diagnostic;
 pub mod document;
 pub mod drift;
+mod effects;
 mod error;
 mod execute;
 pub mod export;
@@ -39,6 +40,7 @@ mod summary;
 mod tests;
 
 pub use diagnostic::{Diagnostic, Diagnostics, Origin};
+pub use effects::Effects;
 pub use error::{Incomplete, SettingsError};
 pub use execute::{Outcome, apply};
 pub use inventory::{Inventory, inventory};

@@ -36,6 +36,8 @@ pub struct Options {
     pub rehearsal: bool,
     /// Whether earlier settings are being restored. Irreversible changes are then left in place.
     pub rollback: bool,
+    /// Whether manual changes are left in the items whose declaration stays the same.
+    pub keep_drift: bool,
 }
 
 /// The changes needed to apply settings.
@@ -131,6 +133,15 @@ pub(crate) async fn plan_with(
     moves::follow_spellings(settings, &live, &mut store);
     let state = State { settings, store: &store, live: &live, secrets, options, moves: &moves };
     let mut decisions = state.decide();
+    if options.keep_drift {
+        let is_unchanged =
+            |item: &Item| state.receipt(item).is_some_and(|it| !it.pending && it.item == *item);
+        let is_drift = |it: &Step| {
+            it.is_lost
+                || it.operation == StepKind::Update && it.ending.is_none() && !it.drifted.is_empty()
+        };
+        decisions.steps.retain(|it| !(is_drift(it) && is_unchanged(&it.item)));
+    }
     Diagnostics::check(refuse::impossible(&state, &mut decisions))?;
     if options.rollback {
         let originals = undeclared::moved_originals(api, &decisions.steps, &store).await?;
@@ -167,7 +178,8 @@ pub(crate) async fn plan_with(
     }
     Diagnostics::check(errors)?;
     decisions.warnings.extend(warnings.iter().chain(&failed_tests).map(|it| it.message.clone()));
-    let summary = describe::summary(&state, &decisions, &before, &after);
+    let is_resumed = marker.as_ref().is_some_and(|it| it.applying_since.is_some());
+    let summary = describe::summary(&state, &decisions, &before, &after, is_resumed);
 
     let is_unconfirmed = marker.as_ref().is_some_and(|it| it.is_unconfirmed);
     let is_tested =

@@ -26,6 +26,9 @@ pub struct Summary {
     pub released: Vec<String>,
     /// Non-blocking warnings.
     pub warnings: Vec<String>,
+    /// The same changes, for a comparison with an approved plan.
+    #[serde(skip)]
+    pub effects: crate::Effects,
 }
 
 /// The change of one item.

@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use jiff::{SignedDuration, Timestamp};
 use vaultyard_admin::changes::Tone;
-use vaultyard_admin::support::Redactor;
 use vaultyard_admin::{Observation, ProxyStatus};
 use vaultyard_api::{Listed, Status};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_pipeline::PipelineState;
 use vaultyard_runtime::failure::Failure;
+use vaultyard_runtime::redact::Redactor;
 use vaultyard_settings::access::Directory;
 
 use crate::decision::LastDecision;

@@ -1,5 +1,7 @@
 //! Delivering releases from one cluster to the next.
 
+mod emergencies;
+
 use serde_json::{Value, json};
 use vaultyard_e2e::kubernetes::{
     BRIDGE, Kube, Machines, SINGLE, SecondCluster, own_image, server_image,

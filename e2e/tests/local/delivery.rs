@@ -1,6 +1,7 @@
 //! Releases are delivered from acceptance to production, on one machine.
 
 mod approvals;
+mod plans;
 pub(crate) mod production;
 mod shared;
 mod team;

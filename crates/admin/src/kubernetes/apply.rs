@@ -194,7 +194,9 @@ async fn until_ready(
         if !status.is_ready() {
             return Ok(false);
         }
-        let pending = not_followed(api, &request.document.cluster, release).await?;
+        let pending = not_followed(api, &request.document.cluster, release).await;
+        // A failed poll is repeated.
+        let pending = pending.unwrap_or_else(|it| Some(it.to_string()));
         Ok(pending.inspect(|why| progress.waiting(why)).is_none())
     };
     wait::until_ready((request.timeout, CONTINUES), progress, next, is_current).await

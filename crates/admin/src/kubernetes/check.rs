@@ -78,5 +78,7 @@ pub fn refuse(names: &Names, findings: &[Finding]) -> Result<(), Failure> {
         true => Kind::Refused,
         false => Kind::BadInput,
     };
-    Err(Failure::text(kind, text).hint("nothing was changed"))
+    Err(Failure::text(kind, text)
+        .caused_by_change(kind == Kind::Refused)
+        .hint("nothing was changed"))
 }

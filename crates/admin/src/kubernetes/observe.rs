@@ -44,6 +44,9 @@ pub(super) async fn observe(kubernetes: &Kubernetes, cluster: &Cluster) -> Resul
         document: declared::read(&object, &handle.names).ok(),
         images: images.map(|it| Images { vaultyard: it.vaultyard, server: it.server }),
         pipeline: environment::pipeline(&object),
+        is_unprotected: vaultyard_controllers::protection::kept(api, &handle.names)
+            .await
+            .is_ok_and(|it| it.is_none()),
         activity: activity(&handle, &object).await,
     })
 }

@@ -5,19 +5,26 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use vaultyard_controllers::declared;
 use vaultyard_controllers::protection::{Allowed, PERMIT, kept};
+use vaultyard_controllers::rollout::pods_of;
+use vaultyard_delivery::release::Policy;
 use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::Clock;
+use vaultyard_render::kubernetes::config_map::PROTECTION_FILE;
+use vaultyard_render::kubernetes::labels::Component;
 use vaultyard_render::kubernetes::{Names, Release};
-use vaultyard_runtime::failure::{Failure, failed};
+use vaultyard_runtime::failure::{Failure, Kind, failed};
+use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system::SystemClock;
-use vaultyard_target_kubernetes::Api;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
+use vaultyard_target_kubernetes::kind::{CONFIG_MAP, DEPLOYMENT};
+use vaultyard_target_kubernetes::{Api, Reference};
 
 use crate::kubernetes::check::observe::seen;
 use crate::kubernetes::install::MANAGER;
 
 /// How long to wait for the controller to accept a permit. An older controller never does.
 const ACCEPTED: Duration = Duration::from_secs(15);
+const STOP_TIMEOUT: Duration = Duration::from_secs(120);
 const PAUSE: Duration = Duration::from_millis(100);
 
 async fn object(api: &Api, names: &Names) -> Result<Option<Value>, Failure> {
@@ -65,4 +72,45 @@ pub async fn show(api: &Api, names: &Names, permit: &str) -> Result<(), Failure>
     };
     tokio::time::timeout(ACCEPTED, accepted).await.ok();
     Ok(())
+}
+
+/// Replaces the stored approvers. The cluster controller is stopped meanwhile, because it would restore them.
+pub(super) async fn reset_approvers(
+    api: &Api,
+    names: &Names,
+    policy: &Policy,
+    progress: &Progress,
+) -> Result<(), Failure> {
+    let Some(mut protection) = kept(api, names).await? else { return Ok(()) };
+    protection.policy = policy.clone();
+    let patch = json!({"data": {PROTECTION_FILE: json!(protection).to_string()}});
+    let map = Reference::within(CONFIG_MAP, names.namespace(), &names.document());
+    api.dry_run_change(&map, &patch).await.map_err(failed)?;
+
+    let controller = Reference::within(DEPLOYMENT, names.operations(), &names.cluster_controller());
+    let deployment = api.get(&controller).await.map_err(failed)?.unwrap_or_default();
+    // An interrupted attempt leaves no replica.
+    let replicas = deployment["spec"]["replicas"].as_u64().unwrap_or_default().max(1);
+    let scale = async |replicas| {
+        api.change(&controller, MANAGER, &json!({"spec": {"replicas": replicas}}))
+            .await
+            .map(drop)
+            .map_err(failed)
+    };
+    scale(0).await?;
+    progress.done("stopping the cluster controller; if this is interrupted, run the command again");
+    let replace = async {
+        while !pods_of(api, names, names.operations(), Component::ClusterController)
+            .await?
+            .is_empty()
+        {
+            tokio::time::sleep(PAUSE).await;
+        }
+        api.change(&map, MANAGER, &patch).await
+    };
+    let replaced = tokio::time::timeout(STOP_TIMEOUT, replace).await;
+    scale(replicas).await?;
+    let late =
+        |_| Failure::text(Kind::NotInTime, format!("cannot stop {controller}: its pods remain"));
+    replaced.map_err(late)?.map(drop).map_err(failed)
 }

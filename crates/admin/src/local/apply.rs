@@ -29,7 +29,8 @@ pub(super) async fn apply(
     local.permit(Operation::Apply).await?;
     let (mut known, control, cluster) =
         (local.known()?, local.control()?, &request.document.cluster);
-    let reloads = propose(&known, cluster)?.configuration == ConfigurationChange::Reload;
+    let reloads = propose(&known, cluster).map_err(|it| it.caused_by_change(true))?.configuration
+        == ConfigurationChange::Reload;
     control.status().await.map_err(not_running)?;
     refuse_removed(&known, cluster).await?;
 

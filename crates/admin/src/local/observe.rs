@@ -8,6 +8,7 @@ use vaultyard_model::port::clock::Clock;
 use vaultyard_runtime::failure::failed;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_local::StateDirectory;
+use vaultyard_target_local::state::paths::PROTECTED;
 
 use super::{Local, has_cluster};
 use crate::{Activity, Observation, Result};
@@ -38,6 +39,7 @@ pub(super) async fn observe(local: &Local, cluster: &Cluster) -> Result<Observat
         document: document::from_state(&state).ok().flatten(),
         images: None,
         pipeline: None,
+        is_unprotected: !directory.join(PROTECTED).exists(),
         activity: held.map_or(activity, Activity::Held),
     })
 }

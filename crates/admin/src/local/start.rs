@@ -41,7 +41,11 @@ pub(super) async fn up(local: &Local, request: &ApplyRequest, progress: &Progres
     until_started(&local.control()?, *timeout, progress).await?;
     if local.needs_restart(document) {
         stop::down(local, progress).await?;
-        return local.start(document, *timeout, progress).await;
+        // The cluster ran with its former document, so a rollback is the likeliest end of this outage.
+        let blame = |it: Failure| {
+            if it.kind() == Kind::Interrupted { it } else { it.caused_by_change(true) }
+        };
+        return local.start(document, *timeout, progress).await.map_err(blame);
     }
     local.apply(request, progress).await.map(drop)
 }

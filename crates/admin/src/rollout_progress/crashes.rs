@@ -32,7 +32,7 @@ impl Crashes {
             if let Some(error) = self.note(server, now) {
                 let name = &server.name;
                 let what = format!("cannot start {name}: it keeps exiting with {error}");
-                return Err(Failure::text(Kind::Failed, what).hint(format!(
+                return Err(Failure::text(Kind::Failed, what).caused_by_change(true).hint(format!(
                     "Vaultyard keeps trying, and `vaultyard logs {name}` shows more; fix the cause, or undo the \
                      last change with `vaultyard rollback`"
                 )));

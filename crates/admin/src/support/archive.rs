@@ -7,8 +7,8 @@ use flate2::write::GzEncoder;
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::json;
+use vaultyard_runtime::redact::Redactor;
 
-use super::redact::Redactor;
 use super::{Content, Entry, FILE_LIMIT};
 
 /// The size limit of all files together, before compression.

@@ -150,15 +150,40 @@ pub(crate) struct Promote {
 #[derive(Args)]
 #[command(after_help = "\
 Use this for operations that a release cannot express, such as `snapshot restore`, `keys rekey` and `destroy`. It requires as many \
-approvals as a release, and ends when they expire. After that, `deliver` reverts manual changes to the document.
+approvals as a release, and ends when they expire or with --end. Until then, `deliver` leaves the environment alone. \
+Afterwards it reverts manual changes to the document and the declared settings.
 
 Example:
   vaultyard approve maintenance --reason \"restore the Monday snapshot\" --valid-for 1h
-  vaultyard maintenance production")]
+  vaultyard maintenance production
+  vaultyard maintenance production --end")]
 pub(crate) struct Maintenance {
     /// The protected environment to allow manual changes in
     #[arg(id = "name", value_name = "ENVIRONMENT")]
     pub(crate) environment: String,
+    /// End the maintenance now; another one needs new approvals
+    #[arg(long)]
+    pub(crate) end: bool,
+}
+
+/// Arguments of `reset-approvers`.
+#[derive(Args)]
+#[command(after_help = "\
+Puts the approvers in your files in force, without an approval. The environment stays protected, and its log, the webhook \
+and the next plan report the reset. It requires write access to the log, and administrative access to the cluster.
+
+Example:
+  vaultyard reset-approvers production --reason \"the only hardware key is lost\"")]
+pub(crate) struct ResetApprovers {
+    /// The protected environment
+    #[arg(id = "name", value_name = "ENVIRONMENT")]
+    pub(crate) environment: String,
+    /// The reason to record in the environment's log
+    #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(crate) reason: String,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    pub(crate) yes: bool,
 }
 
 /// Arguments of `rollback`.
@@ -170,7 +195,8 @@ Once a server with a newer minor version has been the leader, the old version ca
 --restore stops the servers, restores the snapshot taken before the upgrade, and starts the old version. All data \
 written after that snapshot is lost.
 
-With ENVIRONMENT, rolls that pipeline environment back to RELEASE, or to the last release that was verified there.
+With ENVIRONMENT, rolls that pipeline environment back to RELEASE, or to the last release that was verified there. \
+It shows the plan, and asks for confirmation on a terminal.
 
 Examples:
   vaultyard rollback -f vaultyard.yaml
@@ -188,8 +214,8 @@ pub(crate) struct Rollback {
     /// Also restore the snapshot from before the upgrade, if the old version cannot read the data
     #[arg(long)]
     pub(crate) restore: bool,
-    /// Show what data --restore would discard, without changing anything
-    #[arg(long, requires = "restore")]
+    /// Show the plan for an environment, or what --restore would discard, without changing anything
+    #[arg(long)]
     pub(crate) dry_run: bool,
     #[command(flatten)]
     pub(crate) change: Change,

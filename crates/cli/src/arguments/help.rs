@@ -9,7 +9,17 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ("Change commands", &["check", "plan", "apply", "settings", "upgrade", "rollback", "restart"]),
     (
         "Delivery commands",
-        &["init", "deliver", "releases", "approve", "reject", "promote", "maintenance", "history"],
+        &[
+            "init",
+            "deliver",
+            "releases",
+            "approve",
+            "reject",
+            "promote",
+            "maintenance",
+            "reset-approvers",
+            "history",
+        ],
     ),
     ("Troubleshooting commands", &["why", "logs", "support-bundle"]),
     ("Recovery commands", &["recover", "replace", "compact", "seal", "unseal", "pause", "resume"]),

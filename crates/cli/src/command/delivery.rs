@@ -2,6 +2,7 @@
 
 pub(super) mod approve;
 pub(super) mod deliver;
+pub(super) mod emergency;
 pub(super) mod git;
 pub(super) mod history;
 mod plan;
@@ -10,6 +11,7 @@ mod report;
 pub(super) mod select;
 pub(super) mod sign;
 
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -18,13 +20,13 @@ use vaultyard_admin::{Caller, Location};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::release::Release;
 use vaultyard_model::pipeline::Pipeline;
-use vaultyard_pipeline::{Data, DeliveryContext, Folder, Operator, RealClusters, pipeline_of};
+use vaultyard_pipeline::{DeliveryContext, Folder, Operator, RealClusters, pipeline_of};
 use vaultyard_runtime::failure::Failure;
 use vaultyard_runtime::progress::{Progress, Show};
 use vaultyard_runtime::system::{self, SystemClock};
 
 use super::{interruptible, with_progress};
-use crate::arguments::{Common, Format, Maintenance, Promote, Rollback};
+use crate::arguments::{Common, Format, Promote, Rollback};
 use crate::output;
 use crate::shell::SameCluster;
 
@@ -43,7 +45,12 @@ pub(super) async fn promote(common: &Common, arguments: &Promote) -> Result<Exit
             arguments.exception,
         )
         .await?;
-        vaultyard_pipeline::deliver(context).await
+        vaultyard_pipeline::deliver(context).await.map_err(|failure| {
+            context.progress.warn(
+                "Note: the promotion is recorded, and the next `vaultyard deliver` continues",
+            );
+            failure.after_changes()
+        })
     });
     report::end(common, ending.await?, Format::Table, &mut None)
 }
@@ -65,49 +72,40 @@ pub(super) async fn roll_back(
     let release = folder.running(environment)?;
     let (images, of) =
         (|| arguments.change.images.options(), || (&pipeline, &folder, release.clone()));
-    let mut data = Data::Keep;
+    let plan = async |context: &DeliveryContext<'_>| {
+        vaultyard_pipeline::plan_rollback(context, environment, to, arguments.restore).await
+    };
+    let planned = with_context(common, images(), of(), plan).await?;
+    let (text, release) =
+        (plan::shown(environment.as_str(), &planned.plan), planned.release.clone());
     if arguments.restore {
-        let plan = async |context: &DeliveryContext<'_>| {
-            vaultyard_pipeline::plan_restore(context, environment, to.clone()).await
-        };
-        let plan = with_context(common, images(), of(), plan).await?;
-        let text = plan.as_ref().map_or("No snapshot needs to be restored.", |(_, text)| text);
-        if !output::ask::approve_restore(
-            text,
+        let restore = planned.restore.as_ref().map(|(_, text)| text.as_str());
+        output::ask::approve_restore(
+            restore.unwrap_or("No snapshot needs to be restored."),
             arguments.dry_run,
-            arguments.change.yes || plan.is_none(),
-        )? {
-            return Ok(ExitCode::SUCCESS);
-        }
-        data = Data::Restore(plan.map(|(restore, _)| restore));
+            arguments.change.yes || restore.is_none(),
+        )?;
+    }
+    if arguments.dry_run {
+        return output::data(format!("rollback to {release}\n{text}")).map(|()| ExitCode::SUCCESS);
+    }
+    eprint!("{text}");
+    // A job can roll back without a flag, because that is how it ends an incident.
+    if planned.restore.is_none() && !arguments.change.yes && std::io::stdin().is_terminal() {
+        output::ask::approve(&format!("\nRoll {environment} back to {release}?"))?;
     }
     let back = async |context: &DeliveryContext<'_>| {
         vaultyard_pipeline::roll_back(
             context,
             environment,
-            to,
-            data,
+            planned,
             operator(common, &arguments.reason),
         )
         .await
     };
-    let release = with_context(common, images(), of(), back).await?;
+    let remains = with_context(common, images(), of(), back).await?;
     output::data(format!("{environment} is rolled back to {release}"))?;
-    Ok(ExitCode::SUCCESS)
-}
-
-/// Runs `vaultyard maintenance`.
-pub(super) async fn maintenance(
-    common: &Common,
-    arguments: &Maintenance,
-) -> Result<ExitCode, Failure> {
-    let (pipeline, folder) = known(common).await?;
-    let environment = &folder.environment_named(&pipeline, &arguments.environment)?;
-    let of = (&pipeline, &folder, folder.running(environment)?);
-    let until = with_context(common, ImageOptions::default(), of, async |context| {
-        vaultyard_pipeline::begin_maintenance(context, environment).await
-    });
-    output::data(format!("{environment} may be changed manually until {:.0}", until.await?))?;
+    remains.iter().for_each(|it| eprintln!("Note: {it}"));
     Ok(ExitCode::SUCCESS)
 }
 
@@ -127,13 +125,18 @@ pub(super) async fn down(common: &Common) -> Result<ExitCode, Failure> {
 
 /// Loads the pipeline and opens its state directory.
 pub(super) async fn known(common: &Common) -> Result<(Pipeline, Folder), Failure> {
+    let pipeline = declared(common)?;
+    let folder = Folder::open(common.state.as_deref(), &pipeline, &common.pipeline).await?;
+    Ok((pipeline, folder))
+}
+
+fn declared(common: &Common) -> Result<Pipeline, Failure> {
     let mut pipeline = vaultyard_pipeline::pipeline(&common.pipeline)?;
     // A cluster's identity is verified, so a command for one environment may reach it through another context.
     if common.kubernetes.context.is_some() {
         pipeline.environments.iter_mut().for_each(|it| it.kubernetes = None);
     }
-    let folder = Folder::open(common.state.as_deref(), &pipeline, &common.pipeline).await?;
-    Ok((pipeline, folder))
+    Ok(pipeline)
 }
 
 /// Returns the directory of a pipeline file.

@@ -12,7 +12,7 @@ use crate::arguments::holds::{Pause, Resume, Seal, Unseal};
 use crate::output::{self, ask};
 
 fn admin(common: &Common) -> HoldOperator {
-    HoldOperator::new(common.location(), operator_name(common))
+    HoldOperator::new(common.location(), crate::target::caller(), operator_name(common))
 }
 
 pub(super) async fn seal(

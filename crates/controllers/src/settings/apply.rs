@@ -12,7 +12,7 @@ use vaultyard_runtime::reconcilers::drift::{SecretReader, as_administrator};
 use vaultyard_runtime::settings::ServerApi;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_settings::{
-    Diagnostics, Options, Outcome, Secrets, Settings, SettingsError, document,
+    Action, Change, Diagnostics, Options, Outcome, Secrets, Settings, SettingsError, document,
 };
 use vaultyard_target_kubernetes::{Api, ApiError, Reference};
 use vaultyard_vault::Client;
@@ -47,12 +47,14 @@ impl Applier for PodApplier {
             Err(errors) => return Attempt::Invalid(errors.to_string()),
         };
         let allowed = protection::mounted().map(|it| Allowed::new(it, cluster, SystemClock.now()));
+        let is_protected = allowed.as_ref().is_ok_and(|it| it.by_hand().is_err());
         if let Err(refusal) = allowed.and_then(|allowed| allowed.settings(&settings)) {
             return Attempt::NotApproved(refusal.message().to_owned());
         }
         let secrets = PodSecrets(self.api.clone()).secrets().await;
-        let written =
-            as_administrator(self.administrator.clone(), |admin| write(admin, &settings, &secrets));
+        let written = as_administrator(self.administrator.clone(), |admin| {
+            write(admin, &settings, &secrets, is_protected)
+        });
         written.await.unwrap_or_else(|failure| Attempt::Failed(failure.message().to_owned()))
     }
 
@@ -71,11 +73,23 @@ async fn write(
     admin: ServerApi,
     settings: &Settings,
     secrets: &Secrets,
+    is_protected: bool,
 ) -> Result<Attempt, Failure> {
     let plan = match vaultyard_settings::plan(&admin, settings, secrets, Options::default()).await {
         Err(SettingsError::Invalid(errors)) => return Ok(Attempt::Invalid(errors.to_string())),
         plan => plan.map_err(failed)?,
     };
+    // The approved plan is too large for an annotation, so only `deliver` can compare these changes with it.
+    let needs_plan = |it: &&Change| {
+        !it.drift || it.action == Action::Delete || it.irreversible.is_some() || it.note.is_some()
+    };
+    if let Some(Change { path, .. }) =
+        plan.summary.changes.iter().find(needs_plan).filter(|_| is_protected)
+    {
+        return Ok(Attempt::NotApproved(format!(
+            "cannot change {path}: in a protected environment, `vaultyard deliver` does that within the approved plan"
+        )));
+    }
     let outcome = vaultyard_settings::apply(&admin, plan, secrets, SystemClock.now()).await;
     let Outcome { changed, warnings } = outcome.map_err(failed)?;
     let lines: Vec<_> = [format!("items changed: {changed}")].into_iter().chain(warnings).collect();

@@ -169,7 +169,15 @@ impl Case<'_> {
         let answer =
             answers.reduce(|first, next| if next.is_ok() { first.or(next) } else { first });
         let (principal, until) = answer.unwrap_or(Err(Refusal::UnknownKey)).map_err(refuse)?;
-        Ok((person, Accepted { principal, fingerprint, reason: statement.reason, until }))
+        Ok((
+            person,
+            Accepted {
+                principal,
+                fingerprint,
+                reason: statement.reason_and_plan().0.to_owned(),
+                until,
+            },
+        ))
     }
 
     /// Checks that the statement is for this release and environment, and is not dated in the future.

@@ -10,6 +10,7 @@ pub const FORMAT: u8 = 1;
 /// The maximum statement size, in bytes.
 const MOST_BYTES: usize = 16 * 1024;
 const MOST_CHARACTERS_OF_REASON: usize = 500;
+const PLAN: &str = "; plan ";
 
 /// An approver's statement that a release may be deployed to an environment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,7 +25,8 @@ pub struct Statement {
     /// The approver's name in the approvers file. Defaults to the owner of the signing key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub principal: Option<String>,
-    /// The reason: one line of 1 to 500 characters.
+    /// The reason: one line of 1 to 500 characters, followed by the digest of the approved plan. That is not a field
+    /// of its own, because the cluster of an earlier version must accept the approval of its upgrade.
     pub reason: String,
     /// The creation time.
     pub made: Timestamp,
@@ -111,15 +113,32 @@ impl Statement {
         Ok(statement)
     }
 
+    /// Makes the signature cover a plan.
+    #[must_use]
+    pub fn with_plan(self, plan: &Digest) -> Self {
+        Self { reason: format!("{}{PLAN}{plan}", self.reason), ..self }
+    }
+
+    /// Returns the approver's own reason, and the approved plan. Earlier versions signed no plan.
+    #[must_use]
+    pub fn reason_and_plan(&self) -> (&str, Option<Digest>) {
+        let parts = self
+            .reason
+            .rsplit_once(PLAN)
+            .and_then(|(reason, plan)| Some((reason, Some(plan.parse().ok()?))));
+        parts.unwrap_or((&self.reason, None))
+    }
+
     fn check(&self) -> Result<(), StatementError> {
         let Self { made, until, .. } = *self;
         if self.format != FORMAT {
             return Err(StatementError::Format { found: self.format.into() });
         }
-        if self.reason.trim().is_empty() {
+        let (reason, _) = self.reason_and_plan();
+        if reason.trim().is_empty() {
             return Err(StatementError::NoReason);
         }
-        let characters = self.reason.chars().count();
+        let characters = reason.chars().count();
         if characters > MOST_CHARACTERS_OF_REASON {
             return Err(StatementError::LongReason { characters });
         }

@@ -35,6 +35,10 @@ pub struct Change {
     pub rollbacks: u32,
     /// Whether approvals were requested.
     pub approval_requested: bool,
+    /// The newest release, and its stored plan.
+    pub plan: Option<(Digest, Digest)>,
+    /// Whether the plan was replaced after the release was accepted, so that it needs approvals again.
+    pub is_replanned: bool,
 }
 
 impl Change {
@@ -42,6 +46,12 @@ impl Change {
     #[must_use]
     pub fn proposal_of(&self, release: &Digest) -> Option<&Proposal> {
         self.proposal.as_ref().filter(|(newest, _)| newest == release).map(|(_, it)| it)
+    }
+
+    /// Returns the stored plan of this release, if it is the newest.
+    #[must_use]
+    pub fn plan_of(&self, release: &Digest) -> Option<&Digest> {
+        self.plan.as_ref().filter(|(newest, _)| newest == release).map(|(_, it)| it)
     }
 
     /// Returns where the newest release moves the environment, until that has happened.
@@ -85,8 +95,14 @@ impl Change {
             }
             (Event::Accepted { .. }, Some(release)) => {
                 self.promoted.retain(|promoted, _| promoted == release);
-                (self.is_settled, self.is_accepted) = (true, true);
+                (self.is_settled, self.is_accepted, self.is_replanned) = (true, true, false);
             }
+            (Event::Planned { plan }, Some(release)) => {
+                self.plan = Some((release.clone(), plan.clone()));
+                self.is_replanned |= self.is_accepted;
+                (self.is_accepted, self.approval_requested) = (false, false);
+            }
+            (Event::MaintenanceEnded { void, .. }, _) => self.void.extend(void.iter().cloned()),
             (Event::Moved(_), _) => {
                 self.proposal.iter_mut().for_each(|(_, proposal)| proposal.destination = None);
             }
@@ -109,6 +125,7 @@ impl Change {
     fn restart(&mut self, at: Timestamp) {
         self.promoted.clear();
         (self.since, self.rehearsed) = (Some(at), None);
+        (self.plan, self.is_replanned) = (None, false);
         (self.is_accepted, self.approval_requested) = (false, false);
     }
 }

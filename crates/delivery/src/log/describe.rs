@@ -36,6 +36,12 @@ impl Event {
             Self::Maintenance { approvals, until } => {
                 format!("maintenance until {until:.0}, {}", approved(approvals))
             }
+            Self::MaintenanceEnded { by, .. } => format!("maintenance ended by {by}"),
+            Self::ApproversReset { by, reason, .. } => {
+                format!("approvers reset by {by}, without an approval: {reason}")
+            }
+            Self::Planned { plan } => format!("plan {} stored", plan.short()),
+            Self::Rejected(it) => format!("rejected by {} ({})", it.principal, it.reason),
             Self::Signed => "existing entries signed".to_owned(),
             Self::Began => "started".to_owned(),
             Self::Applied => "applied".to_owned(),

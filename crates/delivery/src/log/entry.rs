@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::approval::Accepted;
 use crate::canonical::Digest;
 use crate::identity::Identity;
+use crate::release::Policy;
 use crate::source::Source;
 
 /// The format version of release log entries.
@@ -44,6 +45,13 @@ pub enum Event {
         /// The later checkout.
         source: Source,
     },
+    /// A plan was stored for the release. Only approvals that cover it count, even if the release was accepted before.
+    Planned {
+        /// The digest of the plan.
+        plan: Digest,
+    },
+    /// A delivery has seen an approver's rejection.
+    Rejected(Approved),
     /// The release waits only for approvals, and for gates that follow them.
     ApprovalRequested {
         /// A description of the missing approvals.
@@ -140,6 +148,22 @@ pub enum Event {
         approvals: Vec<Approved>,
         /// The end of the maintenance period.
         until: Timestamp,
+    },
+    /// An operator ended the maintenance before its approvals expired.
+    MaintenanceEnded {
+        /// The operator.
+        by: String,
+        /// The ids of its approvals, which cannot start another one.
+        void: Vec<Digest>,
+    },
+    /// An operator with access to the cluster replaced the approvers, without their approval.
+    ApproversReset {
+        /// The operator.
+        by: String,
+        /// The operator's reason.
+        reason: String,
+        /// The policy until the next release is accepted.
+        policy: Policy,
     },
     /// An operator signed the log in its current state.
     Signed,

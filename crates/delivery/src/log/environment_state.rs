@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use super::{Change, Entry, Event};
 use crate::canonical::Digest;
 use crate::identity::Identity;
+use crate::release::Policy;
 
 /// The state derived from the entries of one log.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -20,6 +21,12 @@ pub struct EnvironmentState {
     pub last_good: Option<Digest>,
     /// The last accepted release, whose policy is in effect.
     pub accepted: Option<Digest>,
+    /// The plan that limits the accepted release; `None` if it needed no approvals, or an earlier version accepted it.
+    pub approved_plan: Option<Digest>,
+    /// The policy that an operator has put in place of the accepted release's.
+    pub reset_policy: Option<Policy>,
+    /// The end of the last maintenance, unless it was ended early.
+    pub maintenance_until: Option<Timestamp>,
     /// The step that was started but not completed.
     pub interrupted: Option<Interrupted>,
     /// Why automatic delivery is suspended, if it is.
@@ -111,11 +118,17 @@ impl EnvironmentState {
         self.verified_since.is_some() || self.last_good.is_some()
     }
 
+    /// Returns the end of the maintenance, if one is in progress.
+    #[must_use]
+    pub fn maintenance(&self, now: Timestamp) -> Option<Timestamp> {
+        self.maintenance_until.filter(|until| *until > now)
+    }
+
     /// Forgets everything that describes the current cluster.
     pub fn leave_cluster(&mut self) {
         (self.running, self.verified_since, self.last_good) = (None, None, None);
         (self.interrupted, self.frozen, self.exists) = (None, None, false);
-        (self.identity, self.unhealthy) = (None, None);
+        (self.identity, self.unhealthy, self.maintenance_until) = (None, None, None);
     }
 
     fn add<'a>(
@@ -129,6 +142,9 @@ impl EnvironmentState {
             (Event::Resumed { .. }, _) => self.frozen = None,
             (Event::Located(identity), _) => self.identity = Some(identity.clone()),
             (Event::Unhealthy { reason }, _) => self.unhealthy = Some(reason.clone()),
+            (Event::Maintenance { until, .. }, _) => self.maintenance_until = Some(*until),
+            (Event::MaintenanceEnded { .. }, _) => self.maintenance_until = None,
+            (Event::ApproversReset { policy, .. }, _) => self.reset_policy = Some(policy.clone()),
             (Event::Removed { .. }, _) => self.removed = true,
             (Event::Proposed(_), _) => self.removed = false,
             (Event::Destroyed, _) => {
@@ -155,7 +171,8 @@ impl EnvironmentState {
                 }
             }
             (
-                Event::Maintenance { .. }
+                Event::Planned { .. }
+                | Event::Rejected(_)
                 | Event::Signed
                 | Event::Promoted { .. }
                 | Event::SourceUpdated { .. }
@@ -164,7 +181,13 @@ impl EnvironmentState {
                 _,
             )
             | (_, None) => {}
-            (Event::Accepted { .. }, Some(release)) => self.accepted = Some(release.clone()),
+            (Event::Accepted { approvals, .. }, Some(release)) => {
+                // The policy of a release takes effect once, as in the cluster.
+                self.reset_policy.take_if(|_| self.accepted.as_ref() != Some(release));
+                self.accepted = Some(release.clone());
+                self.approved_plan =
+                    self.change.plan_of(release).filter(|_| !approvals.is_empty()).cloned();
+            }
             (Event::Began, Some(release)) => {
                 self.interrupt(release, Step::Apply);
                 self.exists = true;

@@ -35,6 +35,7 @@ impl StepPlanner<'_> {
         let soaks = |it: &&Environment| it.rehearsal.is_none() && !environment.soak.is_zero();
         let soaking: Vec<_> = before.into_iter().filter(soaks).map(|it| &it.name).collect();
         self.has_soaked(environment, &soaking)?;
+        soaking.iter().find_map(|it| self.maintenance(it)).map_or(Ok(()), Err)?;
         if ![name, original].iter().any(|it| self.situation(it).has_exception(self.wanted)) {
             may_change(environment, self.now).map_err(Why::Closed)?;
         }

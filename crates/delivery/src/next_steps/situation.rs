@@ -1,5 +1,7 @@
 //! The known state of an environment, from its log, its approvals and its cluster.
 
+use std::collections::BTreeMap;
+
 use jiff::Timestamp;
 
 use super::Why;
@@ -16,6 +18,8 @@ pub struct Situation {
     pub votes: Tally,
     /// The observed state of its cluster.
     pub health: Health,
+    /// The releases whose step could not finish in this run, with the reason.
+    pub postponed: BTreeMap<Digest, String>,
 }
 
 /// The observed state of a cluster.
@@ -59,7 +63,12 @@ impl Default for Situation {
         let approvals = Err("they have not been checked".to_owned());
         let votes =
             Tally { approvals: approvals.map_err(MissingApprovals::Pending), ..Tally::default() };
-        Self { env_state: EnvironmentState::default(), votes, health: Health::default() }
+        Self {
+            env_state: EnvironmentState::default(),
+            votes,
+            health: Health::default(),
+            postponed: BTreeMap::new(),
+        }
     }
 }
 

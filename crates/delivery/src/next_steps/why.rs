@@ -51,6 +51,12 @@ pub enum Why {
     /// None of its windows is open, or a freeze is in force.
     #[error("cannot be changed now: {0}")]
     Closed(Closed),
+    /// Operators are changing this environment, or the one to rehearse.
+    #[error("waits for the maintenance of {0}, which ends at {1:.0}")]
+    Maintenance(ClusterName, Timestamp),
+    /// A step could not finish, for a reason that says nothing about the release.
+    #[error("cannot continue now: {0}")]
+    Postponed(String),
     /// The environment requires manual promotion.
     #[error("waits for manual promotion")]
     Promotion,

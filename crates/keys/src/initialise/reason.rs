@@ -8,6 +8,8 @@ use crate::record::Generation;
 
 /// The prefix of the message for a server that refuses its cluster's keys.
 pub const KEYS_REFUSED: &str = "the server refuses the stored keys";
+/// Part of the message that only a restore can start the cluster.
+pub const DATA_LOST: &str = "no server has any data";
 /// The prefix of [`Waiting::ToBeReplaced`].
 pub const HANGS_JOINING: &str = "it is stuck while joining";
 
@@ -177,7 +179,7 @@ pub enum Stuck {
     UnsealedByOther,
     /// There are keys, and no server has data.
     #[error(
-        "the store holds the keys of {0}, and no server has any data. Restore the servers' data, or a \
+        "the store holds the keys of {0}, and {DATA_LOST}. Restore the servers' data, or a \
          snapshot with `vaultyard snapshot restore NAME`. If this is a new cluster, the keys belong to another \
          one: set spec.keys.store to a location that no other cluster uses"
     )]

@@ -10,6 +10,19 @@ impl Advice for PipelineError {
     fn advice(&self) -> Option<String> {
         let advice = match self {
             Self::NoImages => "set spec.images in the pipeline, or pass --image and --server-image",
+            Self::Busy(..) => {
+                "wait for it, or stop it with Ctrl-C or SIGTERM; that is safe, because its next run resumes"
+            }
+            Self::RebuildNeedsApprovals(environment, id) => {
+                return Some(format!(
+                    "nothing was changed. If that cluster is lost:\n  \
+                     1. add `replacesCluster: \"{id}\"` to {environment} in the pipeline\n  \
+                     2. run `vaultyard deliver`, have the release approved, and run it again\n  \
+                     3. have a maintenance approved, and run `vaultyard maintenance {environment}`\n  \
+                     4. run `vaultyard keys adopt` and `vaultyard snapshot restore NAME`\n  \
+                     5. run `vaultyard maintenance {environment} --end` and `vaultyard deliver`"
+                ));
+            }
             Self::NoAuthor => "pass --author, or commit the files to Git",
             Self::Outdated(newest, _) => {
                 return Some(format!(
@@ -65,7 +78,7 @@ impl Advice for PipelineError {
                 "`vaultyard releases` shows the newest release, and `vaultyard history` lists earlier ones"
             }
             Self::DoesNotCount(Refused { why: Refusal::UnknownKey, .. }) => {
-                "a new key is valid only after the current approvers have approved the release that adds it"
+                "a new key is valid only after the current approvers have approved the release that adds it; if their keys are lost, see `vaultyard reset-approvers --help`"
             }
             Self::WhichEnvironment(_) => "select one with --environment",
             Self::NeverVerified { .. } => {

@@ -1,5 +1,7 @@
-//! Derives from two releases which servers restart. Unlike a cluster's plan, this needs no access to the cluster.
+//! Derives which servers restart.
 
+use serde::{Deserialize, Serialize};
+use vaultyard_api::plan as api;
 use vaultyard_delivery::release::Release;
 use vaultyard_model::ClusterName;
 use vaultyard_plan::change::beyond_servers;
@@ -10,7 +12,8 @@ use vaultyard_runtime::failure::Failure;
 use crate::documents::declared;
 
 /// The effect of a release on the servers of an environment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Impact {
     /// How the servers are restarted.
     pub restart: Restart,
@@ -18,10 +21,13 @@ pub struct Impact {
     pub servers: (u8, u8),
     /// Whether a version, image, binary or plugin changes.
     pub changes_software: bool,
+    /// Whether fewer snapshots are retained.
+    pub deletes_snapshots: bool,
 }
 
 /// How a release restarts the servers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub enum Restart {
     /// They keep running.
     None,
@@ -37,6 +43,7 @@ impl Impact {
     pub(super) fn between(
         [old, new]: [&Release; 2],
         environment: &ClusterName,
+        cluster_plan: Option<&api::Plan>,
     ) -> Result<Self, Failure> {
         let (before, after) = (declared(old, environment)?, declared(new, environment)?);
         let [old_images, images] = [old, new].map(|it| it.images_of(environment.as_str()));
@@ -51,12 +58,20 @@ impl Impact {
             _ if proposal.replaces() || old_images != images || old_files != files => {
                 Restart::Rolling
             }
-            (_, true) => Restart::Possible,
-            (_, false) => Restart::None,
+            (_, beyond) => match cluster_plan {
+                Some(api::Plan::Kubernetes(plan))
+                    if plan.consequences.iter().any(|it| it.of == "order") =>
+                {
+                    Restart::Rolling
+                }
+                None if beyond => Restart::Possible,
+                _ => Restart::None,
+            },
         };
         let changes_software = proposal.version.is_some()
             || !proposal.plugins.is_empty()
             || (old_images, old_files) != (images, files);
-        Ok(Self { restart, servers: proposal.servers, changes_software })
+        let deletes_snapshots = after.snapshots.retain < before.snapshots.retain;
+        Ok(Self { restart, servers: proposal.servers, changes_software, deletes_snapshots })
     }
 }

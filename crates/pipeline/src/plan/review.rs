@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::identity;
 use vaultyard_delivery::log::{Entry, EnvironmentState, Event};
@@ -13,11 +13,12 @@ use vaultyard_model::ClusterName;
 use vaultyard_model::pipeline::Freeze;
 use vaultyard_runtime::failure::Failure;
 
+use super::{Risk, RiskKind};
 use crate::Folder;
 use crate::approvals::authors;
 
 /// The origin and the side effects of a release.
-#[derive(Default, PartialEq, Serialize)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Review {
     /// The commit that the release was created from.
@@ -30,6 +31,9 @@ pub struct Review {
     pub authors_incomplete: bool,
     /// Effects that need attention: a lifted freeze, or a new, moved, renamed or removed environment.
     pub notes: Vec<String>,
+    /// The notes that are also risks.
+    #[serde(skip)]
+    pub(super) risks: Vec<Risk>,
 }
 
 impl Folder {
@@ -42,14 +46,24 @@ impl Folder {
     ) -> Result<Review, Failure> {
         let ((digest, release), state) = (wanted, EnvironmentState::after(history));
         let proposal = state.change.proposal_of(digest);
-        let mut notes = Vec::new();
+        let (mut notes, mut risks) = (Vec::new(), Vec::new());
         let place =
             state.identity.as_ref().map(|it| format!(" in {}", it.place)).unwrap_or_default();
         if !release.environments.contains_key(environment.as_str()) {
+            risks.push(
+                RiskKind::Safeguard.risk(format!(
+                    "{environment} is no longer checked, and its drift is not undone"
+                )),
+            );
             notes.push(format!(
                 "removes {environment} from the pipeline; its cluster{place} keeps running"
             ));
         } else if let Some(to) = proposal.and_then(|it| it.destination.as_ref()) {
+            risks.push(
+                RiskKind::Data.risk(format!(
+                    "{environment} gets another cluster, and no data is copied to it"
+                )),
+            );
             let leaves =
                 format!("leaves the cluster {}{place}", identity::id(state.identity.as_ref()));
             notes.push(match to.exists() {
@@ -70,7 +84,26 @@ impl Folder {
         let former = self.renames.get(environment).filter(|_| is_renamed);
         notes.extend(former.map(|former| format!("renames {former} to {environment}")));
         if release.environments.contains_key(environment.as_str()) {
-            notes.extend(self.lifted_freezes(release, environment, history, now)?);
+            let lifted = self.lifted_freezes(release, environment, history, now)?;
+            risks.extend(lifted.iter().map(|it| RiskKind::Safeguard.risk(format!("it {it}"))));
+            notes.extend(lifted);
+        }
+        for entry in
+            history.iter().rev().take_while(|it| !matches!(it.event, Event::Accepted { .. }))
+        {
+            match (&entry.event, &entry.release) {
+                (Event::Rejected(_), Some(other)) if other != digest => {
+                    notes.push(format!(
+                        "follows {}, which was {}",
+                        other.release_name(&release.pipeline),
+                        entry.event.describe()
+                    ));
+                }
+                (Event::ApproversReset { .. }, _) => {
+                    notes.push(format!("has {}", entry.event.describe()))
+                }
+                _ => {}
+            }
         }
         let closed = self
             .declarations(release, environment)
@@ -85,6 +118,7 @@ impl Folder {
             authors: authors(wanted, &state),
             authors_incomplete: source.is_some_and(|source| source.shallow),
             notes,
+            risks,
         })
     }
 

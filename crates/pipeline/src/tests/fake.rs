@@ -32,10 +32,18 @@ use crate::Clusters;
 pub(super) struct World {
     /// The changes, such as `production: up 2.7.1`.
     pub(super) calls: Vec<String>,
-    /// The next of these changes fails.
+    /// The next of these changes fails. With [`Kind::Failed`], the release is at fault.
     pub(super) fails: Option<(&'static str, Kind)>,
     /// The checks fail for this environment and version, such as `production 2.7.2`.
     pub(super) unhealthy: Option<&'static str>,
+    /// The changes that start with this text fail, because an API is down.
+    pub(super) outage: Option<&'static str>,
+    /// The roles that were created by hand, in every cluster.
+    pub(super) manual: Vec<Item>,
+    /// The settings before and after each apply, and its options.
+    pub(super) written: Vec<([Settings; 2], Options)>,
+    /// The clusters that refuse manual changes.
+    pub(super) protected: BTreeSet<String>,
     /// Whether a copy never finishes.
     pub(super) copy_hangs: bool,
     /// The clusters that are not running.
@@ -99,9 +107,14 @@ struct FakeAdmin {
 impl FakeAdmin {
     fn record(&self, what: &str) -> Result<()> {
         let (mut world, call) = (self.world.borrow_mut(), format!("{}: {what}", self.name));
+        if world.outage.is_some_and(|it| call.starts_with(it)) {
+            return Err(Failure::text(Kind::Failed, "503"));
+        }
         let failure = world.fails.take_if(|(failing, _)| *failing == call);
         world.calls.push(call);
-        failure.map_or(Ok(()), |(_, kind)| Err(Failure::text(kind, "it failed")))
+        failure.map_or(Ok(()), |(_, kind)| {
+            Err(Failure::text(kind, "it failed").caused_by_change(kind == Kind::Failed))
+        })
     }
 
     fn declare(&self, how: &str, document: &Document) -> Result<()> {
@@ -156,6 +169,7 @@ impl ClusterAdmin for FakeAdmin {
             identity,
             document,
             images: None,
+            is_unprotected: !world.protected.contains(name),
             pipeline: world.pipelines.get(name).cloned(),
             activity,
         })
@@ -195,7 +209,10 @@ impl ClusterAdmin for FakeAdmin {
     }
 
     async fn protect(&self, _: &Cluster, protection: &Protection) -> Result<()> {
-        self.world.borrow_mut().pipelines.insert(self.name.clone(), protection.pipeline.clone());
+        let mut world = self.world.borrow_mut();
+        world.protected.remove(&self.name);
+        world.protected.extend(protection.needs_approval.then(|| self.name.clone()));
+        world.pipelines.insert(self.name.clone(), protection.pipeline.clone());
         Ok(())
     }
 
@@ -268,8 +285,26 @@ impl SettingsAdmin for FakeAdmin {
         options: Options,
     ) -> Result<vaultyard_settings::Plan> {
         let mut world = self.world.borrow_mut();
-        world.planned = (settings.clone(), options);
-        Ok(preview(world.settings.entry(self.name.clone()).or_default(), settings).into())
+        let mut before = Settings {
+            remove: BTreeSet::new(),
+            ..world.settings.get(&self.name).cloned().unwrap_or_default()
+        };
+        // Only `remove` deletes an engine, and never in a rollback.
+        let mut after = settings.clone();
+        after.remove.retain(|address| {
+            !options.rollback && before.items.iter().any(|it| it.address == *address)
+        });
+        let is_kept = |it: &&Item| {
+            it.kind == vaultyard_settings::Kind::Engine
+                && !settings.items.contains(it)
+                && !after.remove.contains(&it.address)
+        };
+        after.items.extend(before.items.iter().filter(is_kept).cloned());
+        world.planned = (after.clone(), options);
+        for side in [&mut before, &mut after] {
+            side.items.extend(world.manual.clone());
+        }
+        Ok(preview(&before, &after).into())
     }
 
     /// Records a call such as `roll back settings [shop]`, with the names of the items.
@@ -287,7 +322,9 @@ impl SettingsAdmin for FakeAdmin {
         };
         let names: Vec<_> = settings.items.iter().map(Item::name).collect();
         self.record(&format!("{verb} settings [{}]", names.join(", ")))?;
-        self.world.borrow_mut().settings.insert(self.name.clone(), settings);
+        let mut world = self.world.borrow_mut();
+        let before = world.settings.insert(self.name.clone(), settings.clone()).unwrap_or_default();
+        world.written.push(([before, settings], options));
         Ok(vaultyard_settings::Outcome { changed: 0, warnings: Vec::new() })
     }
 

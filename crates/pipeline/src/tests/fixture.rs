@@ -69,8 +69,21 @@ impl Checkout for Repository {
     }
 }
 
-fn key(person: &str) -> PrivateKey {
+pub(super) fn key(person: &str) -> PrivateKey {
     Ed25519Keypair::from_seed(&[person.as_bytes()[0]; 32]).into()
+}
+
+/// Signs a decision. Returns what is still missing, and the plan that the person saw.
+pub(super) async fn cast(
+    context: &DeliveryContext<'_>,
+    person: &str,
+    subject: Subject<'_>,
+) -> Result<(Option<String>, Option<crate::Plan>), Failure> {
+    let (folder, now) = (context.folder, context.clock.now());
+    let ballot = folder.ballot(context.pipeline, None, subject, now)?;
+    let statements = folder.statements(&ballot, (person, Duration::from_secs(86_400)), now)?;
+    let signed = Vec::from_iter(statements.iter().map(|it| sign(it, &key(person)).unwrap()));
+    Ok((folder.submit(&ballot, &signed, now).await?, ballot.plan))
 }
 
 pub(super) fn operator() -> Operator {
@@ -168,16 +181,29 @@ impl Fixture {
         person: &str,
         vote: Vote,
     ) -> Result<Option<String>, Failure> {
-        let cast = async |context: &DeliveryContext<'_>, _: &dyn Checkout| {
-            let DeliveryContext { folder, pipeline, release, clock, .. } = context;
-            let ballot = folder.ballot(pipeline, None, Subject::Release(release, vote))?;
-            let statements =
-                folder.statements(&ballot, (person, Duration::from_secs(86_400)), clock.now())?;
-            let signed: Vec<_> =
-                statements.iter().map(|it| sign(it, &key(person)).unwrap()).collect();
-            folder.submit(&ballot, &signed, clock.now()).await
-        };
-        self.at(commit, cast).await
+        self.at(commit, async |context, _| {
+            Ok(cast(context, person, Subject::Release(&context.release, vote)).await?.0)
+        })
+        .await
+    }
+
+    /// Starts a maintenance of production with everyone's approval, or ends it.
+    pub(super) async fn maintain(&self, ends: bool) -> Result<(), Failure> {
+        self.at(self.head(), async |context, _| {
+            let production = &named("production");
+            let context =
+                &DeliveryContext { release: context.folder.running(production)?, ..*context };
+            if ends {
+                return crate::end_maintenance(context, production, operator().name)
+                    .await
+                    .map(drop);
+            }
+            for person in PEOPLE {
+                cast(context, person, Subject::Maintenance).await?;
+            }
+            crate::begin_maintenance(context, production).await.map(drop)
+        })
+        .await
     }
 
     /// Lets bob approve the last commit, and delivers it.
@@ -194,18 +220,13 @@ impl Fixture {
     }
 
     /// Rolls production back. With `restore`, it may lose data.
-    pub(super) async fn roll_back(&self, restore: bool) -> Result<String, Failure> {
+    pub(super) async fn roll_back(&self, restore: bool) -> Result<Vec<String>, Failure> {
         let back = async |context: &DeliveryContext<'_>, _: &dyn Checkout| {
             let production = &named("production");
             let context =
                 &DeliveryContext { release: context.folder.running(production)?, ..*context };
-            let data = match restore {
-                true => {
-                    Data::Restore(plan_restore(context, production, None).await?.map(|it| it.0))
-                }
-                false => Data::Keep,
-            };
-            roll_back(context, production, None, data, operator()).await
+            let planned = plan_rollback(context, production, None, restore).await?;
+            roll_back(context, production, planned, operator()).await
         };
         self.at(self.head(), back).await
     }

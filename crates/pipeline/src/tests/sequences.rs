@@ -1,6 +1,8 @@
 //! Plays random sequences of a team's actions, and compares every change of production with a model that knows only
 //! those actions, not the logs.
 
+mod plans;
+
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;

@@ -13,7 +13,7 @@ const SHOP: &str = "{
 
 impl Fixture {
     /// Commits a cluster whose settings have this `spec`.
-    fn commit_settings(&self, spec: &str) -> usize {
+    pub(super) fn commit_settings(&self, spec: &str) -> usize {
         let header =
             "apiVersion: vaultyard.dev/v1alpha1\nkind: VaultSettings\nmetadata: {name: vault}";
         fs::write(self.directory.path().join("settings.yaml"), format!("{header}\nspec: {spec}\n"))
@@ -22,7 +22,7 @@ impl Fixture {
     }
 
     /// Delivers settings with one policy of this name.
-    async fn release_policy(&self, name: &str) -> Ending {
+    pub(super) async fn release_policy(&self, name: &str) -> Ending {
         self.commit_settings(&format!("{{policies: {{{name}: {{sys/health: [read]}}}}}}"));
         self.deliver().await
     }
@@ -49,6 +49,7 @@ async fn a_first_rehearsal_gets_the_settings_and_the_secrets_of_its_original() {
             "production: read key",
             "rehearsal: rehearse settings [auth/userpass/users/a, userpass]",
             "rehearsal: discard",
+            "production: read key",
             "production: up 2.7.2",
             "production: read key",
             "production: apply settings [auth/userpass/users/a, userpass]",

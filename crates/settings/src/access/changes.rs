@@ -15,6 +15,7 @@ use super::principals::{Principal, Role};
 
 /// The entry in `gains` of a principal that becomes an administrator.
 const ADMINISTRATOR: &str = "administrator access";
+const INDIRECT: &str = "indirect access";
 
 /// The capabilities that one principal gains and loses on one pattern. Higher-priority rules may exempt some paths.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,13 +41,7 @@ pub struct AccessChange {
 
 impl fmt::Display for AccessChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let parts = [
-            ("gains", &self.gains),
-            ("gains unconstrained", &self.unconstrained),
-            ("loses", &self.loses),
-            ("loses unconstrained", &self.constrained),
-        ];
-        let parts = parts.iter().filter(|(_, names)| !names.is_empty());
+        let parts = self.parts().into_iter().filter(|(_, names)| !names.is_empty());
         let parts: Vec<_> =
             parts.map(|(verb, names)| format!("{verb} {}", names.join(", "))).collect();
         write!(f, "{} {} on {}", self.principal, parts.join(" and "), self.pattern)
@@ -58,17 +53,66 @@ impl AccessChange {
     pub fn makes_administrator(&self) -> bool {
         self.gains == [ADMINISTRATOR]
     }
+
+    /// Returns whether the principal can do more afterwards, also because a deny rule is removed.
+    pub fn widens(&self) -> bool {
+        self.gains.iter().any(|it| it != "deny")
+            || self.loses.iter().any(|it| it == "deny")
+            || !self.unconstrained.is_empty()
+    }
+
+    /// Describes each capability separately, without the example of a way to indirect access, which can vary.
+    pub(crate) fn each(&self) -> impl Iterator<Item = String> {
+        let describe = |verb, name: &String| match name.as_str() {
+            ADMINISTRATOR | INDIRECT => format!("{} {verb} {name}", self.principal),
+            _ => format!("{} {verb} {name} on {}", self.principal, self.pattern),
+        };
+        self.parts()
+            .into_iter()
+            .flat_map(move |(verb, names)| names.iter().map(move |it| describe(verb, it)))
+    }
+
+    fn parts(&self) -> [(&'static str, &[String]); 4] {
+        [
+            ("gains", &self.gains),
+            ("gains unconstrained", &self.unconstrained),
+            ("loses", &self.loses),
+            ("loses unconstrained", &self.constrained),
+        ]
+    }
 }
 
-/// Returns the access changes: the new administrators, and then the others by principal.
-pub(crate) fn changes(before: &Directory, after: &Directory) -> Vec<AccessChange> {
-    let mut changes = evaluate(before, |old| {
-        evaluate(after, |new| [indirect(old, new), direct(old, new)].concat())
+/// The comparison of two directories.
+#[derive(Default)]
+pub(crate) struct Comparison {
+    /// The new administrators, and then the other changes by principal.
+    pub(crate) changes: Vec<AccessChange>,
+    /// The principals whose policies change, even if their access stays the same.
+    pub(crate) affected: BTreeSet<String>,
+    /// The entities that have access only through their groups and roles. Logins create them at any time.
+    pub(crate) clients: BTreeSet<String>,
+}
+
+/// Compares the access in two directories.
+pub(crate) fn changes(before: &Directory, after: &Directory) -> Comparison {
+    let mut comparison = evaluate(before, |old| {
+        evaluate(after, |new| {
+            let (direct, affected) = direct(old, new);
+            let clients = old
+                .principals
+                .iter()
+                .filter(|(_, it)| it.role == Role::Entity && !it.is_declared && it.own.is_empty());
+            Comparison {
+                changes: [indirect(old, new), direct].concat(),
+                affected,
+                clients: clients.map(|it| it.0.clone()).collect(),
+            }
+        })
     });
-    changes.sort_by(|a, b| {
+    comparison.changes.sort_by(|a, b| {
         (!a.makes_administrator(), &a.principal).cmp(&(!b.makes_administrator(), &b.principal))
     });
-    changes
+    comparison
 }
 
 /// Returns whether a principal is an undeclared entity whose change is only that of its groups.
@@ -106,7 +150,7 @@ fn indirect(old: &Evaluator<'_>, new: &Evaluator<'_>) -> Vec<AccessChange> {
                         && !had(it) =>
                 {
                     Some(gain(
-                        "indirect access".to_owned(),
+                        INDIRECT.to_owned(),
                         format!("the paths of {other}, through {}", link.request),
                     ))
                 }
@@ -117,8 +161,8 @@ fn indirect(old: &Evaluator<'_>, new: &Evaluator<'_>) -> Vec<AccessChange> {
     changes
 }
 
-fn direct(old: &Evaluator<'_>, new: &Evaluator<'_>) -> Vec<AccessChange> {
-    let policies = [old.policies, new.policies];
+fn direct(old: &Evaluator<'_>, new: &Evaluator<'_>) -> (Vec<AccessChange>, BTreeSet<String>) {
+    let (policies, mut affected) = ([old.policies, new.policies], BTreeSet::new());
     let is_edited = |id: &_| policies[0].text(*id) != policies[1].text(*id);
     let edited: BTreeSet<_> =
         policies.into_iter().flat_map(Policies::ids).filter(is_edited).collect();
@@ -159,10 +203,11 @@ fn direct(old: &Evaluator<'_>, new: &Evaluator<'_>) -> Vec<AccessChange> {
                 changes.extend(
                     lines.iter().map(|it| AccessChange { principal: name.clone(), ..it.clone() }),
                 );
+                affected.insert(name);
             }
         }
     }
-    changes
+    (changes, affected)
 }
 
 /// Compares two versions of a principal. The principal's name is left empty in the results.

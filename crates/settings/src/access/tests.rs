@@ -179,7 +179,7 @@ fn changes_have_one_line_for_each_pattern() {
         (role(["shop"]), &["ci gains read on secret/data/shop/*"]),
         (role(["other"]), &["ci gains unknown access on the paths of the undeclared policy other"]),
     ] {
-        let found = lines(changes(&(&shop([])).into(), &(&shop([item])).into()));
+        let found = lines(changes(&(&shop([])).into(), &(&shop([item])).into()).changes);
         let found: Vec<_> = found.iter().map(|line| line.split_once("/role/").unwrap().1).collect();
         assert_eq!(found, expected);
     }
@@ -201,7 +201,7 @@ fn thousands_of_roles_are_evaluated() {
         settings.tests.push(case(Expectation::Only([role].into()), &request));
     }
     assert_eq!(test(&settings), []);
-    assert_eq!(changes(&Directory::default(), &(&settings).into()).len(), 8_000);
+    assert_eq!(changes(&Directory::default(), &(&settings).into()).changes.len(), 8_000);
 }
 
 /// A server on which every token has `read` everywhere. It records the requested paths.

@@ -22,28 +22,30 @@ pub(super) fn summary(
     decisions: &Decisions,
     before: &Directory,
     after: &Directory,
+    is_resumed: bool,
 ) -> Summary {
     let is_adopted =
         |step: &&Step| step.operation == StepKind::Record && state.receipt(&step.item).is_none();
     let mut summary = Summary {
         changes: state.moves.iter().filter(|it| it.is_rename()).map(moved).collect(),
-        access: Vec::new(),
         adopted: decisions.steps.iter().filter(is_adopted).count(),
         kept: decisions.kept.iter().map(|it| it.removal_name()).collect(),
         released: decisions.released.clone(),
         warnings: decisions.warnings.clone(),
+        ..Summary::default()
     };
+    let mut access = access::Comparison::default();
     let mut steps: Vec<_> = decisions.steps.iter().filter(|it| it.writes()).collect();
     if !steps.is_empty() {
         steps.sort_by_key(|step| step.class.stage(&step.item));
         let dependents = Dependents::new(before, after);
         summary.changes.extend(steps.into_iter().map(|step| describe(state, step, &dependents)));
-        summary.access = access::changes(before, after);
+        access = access::changes(before, after);
     }
     for step in state.moves.iter().filter(|it| it.from.path.starts_with(Kind::Engine.prefix())) {
-        summary.access.extend(access::moved(step, before, after));
+        access.changes.extend(access::moved(step, before, after));
     }
-    summary
+    summary.complete(access, is_resumed)
 }
 
 fn describe(state: &State<'_>, step: &Step, dependents: &Dependents<'_>) -> Change {
@@ -106,9 +108,7 @@ fn note(state: &State<'_>, step: &Step) -> Option<&'static str> {
     Some(match (step.operation, step.ending) {
         (_, Some(Ending::Reset)) => "cannot be deleted, so these fields are reset",
         (_, Some(Ending::Restore)) => "gets the values that it had before Vaultyard managed it",
-        (StepKind::Update, _) if receipt.is_none() => {
-            "was created outside Vaultyard, and is managed from now on"
-        }
+        (StepKind::Update, _) if receipt.is_none() => crate::effects::ADOPTED,
         (StepKind::Delete, _) if state.moves.iter().any(|it| it.from == step.item.address) => {
             "after it is copied, because the server cannot rename it"
         }

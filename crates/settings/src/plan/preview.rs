@@ -20,7 +20,6 @@ pub fn preview(before: &Settings, after: &Settings) -> Summary {
     }
     let mounts = Mounts::declared(before.items.iter().chain(&after.items));
     let former: BTreeMap<_, _> = before.items.iter().map(|item| (&item.address, item)).collect();
-    summary.access = access::changes(&old, &new);
     let (dependents, external) = (Dependents::new(&old, &new), external_names(after));
     let deleted = |item: &Item, class| Change {
         consequences: dependents.of_deletion(item),
@@ -69,5 +68,5 @@ pub fn preview(before: &Settings, after: &Settings) -> Summary {
             .changes
             .extend(class.holds_data(item.kind).then(|| Change { note, ..deleted(&item, class) }));
     }
-    summary
+    summary.complete(access::changes(&old, &new), false)
 }

@@ -133,7 +133,7 @@ impl<'a> Context<'a> {
             .map(|it| &it.redactor)
             .into_iter()
             .chain(samples.map(|it| &it.redactor));
-        let text = vaultyard_admin::support::Redactor::together(redactors, &text.to_string());
+        let text = vaultyard_runtime::redact::Redactor::together(redactors, &text.to_string());
         Vec::from_iter(text.lines().map(printable)).join("\n")
     }
 

@@ -6,12 +6,12 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 use serde_json::Value;
 use similar::{ChangeTag, TextDiff};
-use vaultyard_admin::support::Redactor;
 use vaultyard_delivery::difference::in_lines;
+use vaultyard_runtime::redact::Redactor;
 use vaultyard_runtime::shell::printable;
 
 /// The fields that hold public keys or policies. They resemble secrets, and a reviewer must see all of them.
-const PUBLIC: [&str; 2] = ["approvals.approvers", "policy"];
+const PUBLIC: [&str; 3] = ["approvals.approvers", "signers", "policy"];
 
 /// The change of one field.
 #[derive(Template)]

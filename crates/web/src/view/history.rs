@@ -127,7 +127,10 @@ fn entry_row(context: &Context<'_>, entry: &Entry) -> EntryRow {
         Event::VerificationFailed { .. } | Event::RehearsalFailed { .. } | Event::Frozen { .. } => {
             Tone::Bad
         }
-        Event::Unhealthy { .. } | Event::RolledBack { .. } => Tone::Warning,
+        Event::Rejected(_)
+        | Event::ApproversReset { .. }
+        | Event::Unhealthy { .. }
+        | Event::RolledBack { .. } => Tone::Warning,
         Event::ApprovalRequested { .. } => Tone::Waiting,
         Event::Verified { .. } | Event::Rehearsed { .. } => Tone::Good,
         Event::Accepted { approvals, .. } if !approvals.is_empty() => Tone::Good,

@@ -48,6 +48,12 @@ pub(super) fn current(
         }
     };
     let result = || last_result(state, record, &stage.release).map(|it| outcome(context, it));
+    // A rehearsal keeps its result if the release fails in its original.
+    if matches!(stage.next, Next::Wait(Why::Decision(_)))
+        && let Some(step) = result()
+    {
+        return step;
+    }
     let (badge, detail) = match &stage.next {
         Next::Done
             if context.is_rehearsal(record.name.as_str())
@@ -97,6 +103,10 @@ pub(super) fn current(
             Tone::Idle.badge("Waiting"),
             format!("the soak in {environment} ends {}", relative(*until, context.now)),
         ),
+        Next::Wait(Why::Maintenance(name, until)) => (
+            Tone::Idle.badge("Waiting"),
+            format!("the maintenance of {name} ends {}", relative(*until, context.now)),
+        ),
         Next::Wait(Why::Promotion) => (
             Tone::Waiting.badge("Needs promotion"),
             "an operator promotes releases here".to_owned(),
@@ -131,8 +141,11 @@ pub(super) fn current(
             (Tone::Warning.badge("Deployed, not healthy"), without_remedy(why))
         }
         Next::Wait(
-            why
-            @ (Why::Unhealthy(_) | Why::Unobserved(_) | Why::Original { .. } | Why::Decision(_)),
+            why @ (Why::Postponed(_)
+            | Why::Unhealthy(_)
+            | Why::Unobserved(_)
+            | Why::Original { .. }
+            | Why::Decision(_)),
         ) => (Tone::Warning.badge("Blocked"), without_remedy(&why.to_string())),
     };
     Step { badge, detail: context.text(detail) }

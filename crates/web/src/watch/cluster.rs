@@ -7,12 +7,12 @@ use jiff::SignedDuration;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 use vaultyard_admin::changes::{Change, Tone, between};
-use vaultyard_admin::support::Redactor;
 use vaultyard_admin::{Activity, Caller, ClusterAdmin, Location};
 use vaultyard_api::Status;
 use vaultyard_model::Cluster;
 use vaultyard_pipeline::Expectation;
 use vaultyard_runtime::failure::{Failure, Kind};
+use vaultyard_runtime::redact::Redactor;
 
 use super::{INTERVAL, pause, within};
 use crate::board::{Board, ClusterReadings, ClusterSample, Problem};

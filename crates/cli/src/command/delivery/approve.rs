@@ -88,20 +88,14 @@ pub(crate) async fn decide(
         pipeline = pipeline_of(release, pipeline)?;
         name = digest.release_name(&pipeline.name);
     }
-    let mut ballot = folder.ballot(&pipeline, decision.environment, subject)?;
+    let mut ballot = folder.ballot(&pipeline, decision.environment, subject, SystemClock.now())?;
     let environment = &ballot.environment.clone();
     match (&release, vote) {
         (Some((digest, _)), Vote::Rejection) => {
             refuse_deployed(&folder.state(environment)?, digest, &name, environment.as_str())?
         }
         (Some(release), _) => {
-            eprint!(
-                "{}",
-                plan::shown(
-                    environment.as_str(),
-                    &folder.plan(release, environment, SystemClock.now())?
-                )
-            );
+            ballot.plan.iter().for_each(|it| eprint!("{}", plan::shown(environment.as_str(), it)));
             ballot.authors.extend(hidden_authors(common, &folder, &ballot, &release.0).await);
         }
         (None, _) => {}

@@ -54,6 +54,11 @@ async fn once(
     let images = [arguments.images.image.clone(), arguments.images.server_image.clone()];
     let (files, folder) = read(common, &file, images).await?;
     if last_reported.is_none() {
+        if files.pipeline.images.is_some() && files.release.images.is_none() {
+            eprintln!(
+                "warning: spec.images is ignored, because every environment runs on this machine; set `kubernetes` for them, or pass --target kubernetes"
+            );
+        }
         files.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
     }
     let checkout = Git::open(&common.pipeline, &files, author, arguments.author_file.is_none());

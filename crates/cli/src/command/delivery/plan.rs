@@ -3,11 +3,13 @@
 use serde_json::Value;
 use similar::TextDiff;
 use vaultyard_delivery::difference::{Difference, in_lines, inline};
-use vaultyard_pipeline::{Plan, Vulnerabilities};
+use vaultyard_pipeline::{Plan, RiskKind, Vulnerabilities};
 use vaultyard_runtime::shell::printable;
 
 /// The maximum length of an inline value, in characters. Longer values appear as a diff.
 const MAX_INLINE: usize = 80;
+/// The number of access gains among the risks.
+const MAX_GAINS: usize = 10;
 
 /// Formats the plan of a release for one environment. It is empty if the environment does not change.
 pub(super) fn shown(environment: &str, plan: &Plan) -> String {
@@ -15,10 +17,12 @@ pub(super) fn shown(environment: &str, plan: &Plan) -> String {
         return String::new();
     }
     let mut lines: Vec<_> = plan.changes.iter().flat_map(change).collect();
-    if plan.rollback.is_some() {
-        lines.extend((lines.is_empty() && plan.settings.is_none()).then(|| "nothing".to_owned()));
-        lines.extend((!lines.is_empty()).then(String::new));
-    }
+    lines.extend(
+        (lines.is_empty() && plan.settings.is_none() && plan.rollback.is_some())
+            .then(|| "nothing".to_owned()),
+    );
+    lines.extend((!lines.is_empty()).then(String::new));
+    lines.splice(..0, risks(plan));
     let settings = plan.settings.as_ref().map(ToString::to_string);
     for text in settings.iter().chain(&plan.steps) {
         lines.extend(text.lines().chain([""]).map(str::to_owned));
@@ -49,11 +53,40 @@ pub(super) fn shown(environment: &str, plan: &Plan) -> String {
         lines.extend(refused.iter().map(|why| format!("Current policy: {why}")));
     }
     lines.extend(plan.verdicts.iter().map(|verdict| format!("Verdict: {verdict}")));
-    let rollback = plan.rollback_class.zip(plan.rollback.as_ref());
+    let rollback = plan.rollback_class.as_ref().zip(plan.rollback.as_ref());
     lines.extend(rollback.map(|(class, rollback)| format!("Rollback ({class}): {rollback}")));
+    lines.extend(plan.plan_digest.iter().map(|it| format!("Saved plan: {}", it.short())));
     let indented =
         lines.iter().map(|line| format!("  {}", printable(line)).trim_end().to_owned() + "\n");
     format!("\n{environment} changes:\n{}", indented.collect::<String>())
+}
+
+fn risks(plan: &Plan) -> Vec<String> {
+    let mut lines = vec![
+        match (plan.risks.is_empty(), plan.not_compared.is_empty()) {
+            (true, true) => "Risks: none",
+            (true, false) => "Risks: none known",
+            (false, _) => "Risks:",
+        }
+        .to_owned(),
+    ];
+    for group in plan.risks.chunk_by(|one, other| one.kind == other.kind) {
+        // The section on access repeats these.
+        let shown = if group[0].kind == RiskKind::Access { MAX_GAINS } else { group.len() };
+        lines.push(format!("  {}:", group[0].kind.heading()));
+        lines.extend(group.iter().take(shown).map(|it| format!("    {}", it.message)));
+        lines.extend(
+            (group.len() > shown)
+                .then(|| format!("    and {} more, listed below", group.len() - shown)),
+        );
+    }
+    lines.extend(
+        plan.not_compared
+            .iter()
+            .map(|it| format!("Warning: the plan may be incomplete: {}", it.replace('\n', " "))),
+    );
+    lines.push(String::new());
+    lines
 }
 
 /// Formats a changed field as one line, or as a diff if a value is long.

@@ -37,6 +37,8 @@ struct Row {
     message: String,
     /// The name of the running release.
     running: Option<String>,
+    /// What is in force beyond that release.
+    remains: Vec<String>,
     location: Option<Place>,
     /// The reason why the environment is unhealthy, if it is.
     problem: Option<String>,
@@ -58,10 +60,21 @@ impl Report {
         let table = output::table(&["ENVIRONMENT", "STATE"], rows.collect());
         let plans: String = self.environments.iter().map(|it| shown(&it.name, &it.plan)).collect();
         format!(
-            "release {}\n\n{}\n{plans}",
+            "release {}\n\n{}\n{}{plans}",
             output::or_dash(self.release.as_ref()),
-            table.trim_end()
+            table.trim_end(),
+            self.remains()
         )
+    }
+
+    fn remains(&self) -> String {
+        let lines = self.environments.iter().flat_map(|row| {
+            row.remains.iter().map(|it| format!("{}: {}\n", row.name, printable(it)))
+        });
+        Some(lines.collect::<String>())
+            .filter(|it| !it.is_empty())
+            .map(|it| format!("\n{it}"))
+            .unwrap_or_default()
     }
 
     fn print_hints(&self, common: &Common) {
@@ -72,7 +85,7 @@ impl Report {
 
 impl Row {
     fn new(
-        EnvironmentReport { stage, plan, running, place, problem, .. }: EnvironmentReport,
+        EnvironmentReport { stage, plan, running, remains, place, problem, .. }: EnvironmentReport,
     ) -> Self {
         let message = match &stage.next {
             Next::Done => "has the release".to_owned(),
@@ -84,7 +97,7 @@ impl Row {
             Next::Remove => "is removed on the next run".to_owned(),
         };
         let (name, done) = (stage.environment.to_string(), stage.next == Next::Done);
-        Self { name, done, message, running, location: place, problem, plan }
+        Self { name, done, message, running, remains, location: place, problem, plan }
     }
 
     fn state(&self) -> String {
@@ -152,7 +165,12 @@ pub(super) fn overview(
         };
         let rows = report.environments.iter().map(row).collect();
         let table = output::table(&["ENVIRONMENT", "RUNS", "LOCATION", "STATE"], rows);
-        format!("newest release {}\n\n{table}", output::or_dash(report.release.as_ref()))
+        format!(
+            "newest release {}\n\n{}\n{}",
+            output::or_dash(report.release.as_ref()),
+            table.trim_end(),
+            report.remains()
+        )
     })?;
     report.print_hints(common);
     Ok(ExitCode::SUCCESS)

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use vaultyard_admin::Location;
 use vaultyard_admin::images::ImageOptions;
-use vaultyard_pipeline::{Selected, pipeline_of, select};
+use vaultyard_pipeline::{Access, Selected, pipeline_of, select};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
 use vaultyard_runtime::system;
 
@@ -38,6 +38,7 @@ pub(crate) async fn environment(
         | Command::Deliver(_)
         | Command::Promote(_)
         | Command::Maintenance(_)
+        | Command::ResetApprovers(_)
         | Command::Rollback(_)
         | Command::Run(_) => {
             let what = "this command does not take --environment";
@@ -73,12 +74,24 @@ pub(crate) async fn environment(
                 ..
             })
     );
+    let access = match command {
+        _ if is_offline => Access::Offline,
+        Command::Up(_)
+        | Command::Apply(_)
+        | Command::Snapshot(Snapshot::Import(_))
+        | Command::Keys(Keys::Adopt { .. }) => Access::Create,
+        _ => Access::Use,
+    };
     // The settings of a running release are not those in the files.
     if let Command::Up(up) = command {
         up.without_settings |= up.document.file.is_none();
     }
     let (mut file, mut images) = inputs(command);
-    let (mut pipeline, folder) = known(common).await?;
+    // A command that applies a document must not take it from an outdated log.
+    let (mut pipeline, folder) = match file {
+        Some(_) => known(common).await?,
+        None => super::emergency::known_or_copy(common, name).await?,
+    };
     let environment = &folder.environment_named(&pipeline, name)?;
     let release = match folder.running(environment) {
         running if uses_files && pipeline.environments.iter().any(|it| it.name == *environment) => {
@@ -99,7 +112,7 @@ pub(crate) async fn environment(
     }
     let subject = (&pipeline, &folder, release);
     let selected = with_context(common, ImageOptions::default(), subject, async |context| {
-        select(context, environment, !is_offline).await
+        select(context, environment, access).await
     });
     let Selected { location, document, images: released } = selected.await?;
     if let Some(file) = file.as_mut().filter(|file| file.is_none()) {

@@ -188,7 +188,7 @@ policies: {{shop: 'path \"kv/a\" {{ policy = \"read\" }}'}}\n{more}"
         )))
     });
     assert_eq!(
-        lines(super::changes(&before, &after)),
+        lines(super::changes(&before, &after).changes),
         ["auth/radius/users/bob gains read, list on kv/a"]
     );
 }

@@ -3,7 +3,7 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_pipeline::{EnvironmentRecord, PipelineState, Plan};
+use vaultyard_pipeline::{EnvironmentRecord, PipelineState, Plan, RiskKind};
 use vaultyard_settings::access::AccessChange;
 use vaultyard_settings::{Action, Change};
 
@@ -101,16 +101,28 @@ impl Changes {
             introduced: names(found.map(|it| &it.brought)),
             verdicts: plan.verdicts.iter().map(|it| context.text(it)).collect(),
             complete: is_pending.then(|| {
-                context
-                    .advice(&format!("The complete plan, including hidden values: {command}"), None)
+                let digest = plan
+                    .plan_digest
+                    .as_ref()
+                    .map(|it| format!(" {}", it.short()))
+                    .unwrap_or_default();
+                context.advice(
+                    &format!(
+                        "The complete plan{digest}, with all values except secrets: {command}"
+                    ),
+                    None,
+                )
             }),
         }
     }
 }
 
 fn warnings(plan: &Plan) -> Vec<String> {
-    let mut all =
-        Vec::from_iter(plan.review.notes.iter().map(|note| format!("This release {note}")));
+    // Access has a table of its own.
+    let risks = plan.risks.iter().filter(|it| it.kind != RiskKind::Access);
+    let mut all = Vec::from_iter(risks.map(|it| format!("{}: {}", it.kind.heading(), it.message)));
+    all.extend(plan.not_compared.iter().map(|it| format!("The plan may be incomplete: {it}")));
+    all.extend(plan.review.notes.iter().map(|note| format!("This release {note}")));
     all.extend(
         plan.review
             .authors_incomplete
@@ -127,10 +139,6 @@ fn warnings(plan: &Plan) -> Vec<String> {
         }),
     );
     if let Some(settings) = &plan.settings {
-        let irreversible = |it: &Change| {
-            Some(format!("Cannot be undone: {}: {}", it.path, it.irreversible.as_ref()?))
-        };
-        all.extend(settings.changes.iter().filter_map(irreversible));
         all.extend(
             settings
                 .kept

@@ -1,7 +1,6 @@
-//! The four consequences at the top of a plan: access, restarts, vulnerabilities and the rollback.
+//! The consequences at the top of a plan. They are derived from its risks and steps.
 
-use vaultyard_api::plan::Plan as ClusterPlan;
-use vaultyard_pipeline::{EnvironmentRecord, Impact, Plan, Restart};
+use vaultyard_pipeline::{EnvironmentRecord, Impact, Plan, Restart, RiskKind};
 use vaultyard_plan::proposal::Expected;
 use vaultyard_settings::access::AccessChange;
 
@@ -14,7 +13,14 @@ pub(super) fn tiles(context: &Context<'_>, record: &EnvironmentRecord, plan: &Pl
         return Vec::new();
     }
     vec![
-        access_tile(plan.settings.as_ref().map_or(&[], |it| &it.access)),
+        risk_tile(plan, RiskKind::Data, "Data", "no secret, credential or snapshot is deleted"),
+        access_tile(plan),
+        risk_tile(
+            plan,
+            RiskKind::Safeguard,
+            "Safeguards",
+            "no rule, check or access test is weakened",
+        ),
         restart_tile(context, record, plan),
         vulnerability_tile(plan),
         rollback_tile(context, plan),
@@ -26,24 +32,39 @@ pub(super) fn removal() -> Tile {
     Tile::new("Environment", Tone::Warning.badge("Removed"), "the pipeline stops delivering to it")
 }
 
-fn access_tile(changes: &[AccessChange]) -> Tile {
+fn risk_tile(plan: &Plan, kind: RiskKind, title: &'static str, safe: &str) -> Tile {
+    match plan.risks.iter().filter(|it| it.kind == kind).count() {
+        0 if kind == RiskKind::Data && !plan.not_compared.is_empty() => not_compared(title),
+        0 => Tile::new(title, Tone::Good.badge("Kept"), safe),
+        risks => {
+            Tile::new(title, Tone::Bad.badge(count(risks, "risk")), kind.heading().to_lowercase())
+        }
+    }
+}
+
+fn not_compared(title: &'static str) -> Tile {
+    Tile::new(
+        title,
+        Tone::Unknown.badge("Not compared"),
+        "the releases show no risk, but the cluster may",
+    )
+}
+
+fn access_tile(plan: &Plan) -> Tile {
+    let changes = plan.settings.as_ref().map_or(&[][..], |it| &it.access);
     let principals = |has: fn(&AccessChange) -> bool| {
         let mut names = Vec::from_iter(changes.iter().filter(|it| has(it)).map(|it| &it.principal));
         names.dedup();
         names.len()
     };
-    // A deny rule that is added takes access away, and one that is removed gives access.
-    let gain = principals(|it| {
-        it.gains.iter().any(|it| it != "deny")
-            || it.loses.iter().any(|it| it == "deny")
-            || !it.unconstrained.is_empty()
-    });
+    let gain = principals(AccessChange::widens);
     let lose = principals(|it| {
         it.loses.iter().any(|it| it != "deny")
             || it.gains.iter().any(|it| it == "deny")
             || !it.constrained.is_empty()
     });
     match (gain, lose) {
+        (0, 0) if !plan.not_compared.is_empty() => not_compared("Access"),
         (0, 0) => Tile::new(
             "Access",
             Tone::Good.badge("Unchanged"),
@@ -63,16 +84,6 @@ fn restart_tile(context: &Context<'_>, record: &EnvironmentRecord, plan: &Plan) 
         // A first release may adopt a running cluster, and restart it.
         let why = "this is not an update of an earlier release in this cluster";
         return tile(Tone::Unknown.badge("Not compared"), why.to_owned());
-    };
-    let restart = match (restart, &plan.cluster_plan) {
-        (Restart::Possible, Some(ClusterPlan::Kubernetes(plan))) => {
-            if plan.consequences.iter().any(|it| it.of == "order") {
-                Restart::Rolling
-            } else {
-                Restart::None
-            }
-        }
-        _ => restart,
     };
     let scale = if before == after {
         String::new()
@@ -137,19 +148,22 @@ fn vulnerability_tile(plan: &Plan) -> Tile {
         }
         (None, _) => tile(
             Tone::Unknown.badge("Not compared"),
-            "a delivery on this machine compares them when the release needs approval here",
+            "a delivery compares them when the release needs approval here",
         ),
     }
 }
 
 fn rollback_tile(context: &Context<'_>, plan: &Plan) -> Tile {
-    let badge = match plan.rollback_class {
+    let badge = match plan.rollback_class.as_deref() {
         None => {
             return Tile::new(
                 "Rollback",
                 Tone::Idle.badge("Not applicable"),
                 "the cluster has no earlier release",
             );
+        }
+        Some("reload" | "restart") if plan.risks.iter().any(|it| it.kind == RiskKind::Data) => {
+            Tone::Warning.badge("Partial")
         }
         Some("reload") => Tone::Good.badge("Reload"),
         Some("restart") => Tone::Good.badge("Restart"),

@@ -12,6 +12,8 @@ permissions:
 concurrency: deliver
 jobs:
   deliver:
+    # A release from another branch would make main look outdated.
+    if: github.ref == 'refs/heads/main'
     runs-on: self-hosted
     steps:
     - uses: actions/checkout@v4

@@ -10,7 +10,7 @@ mod tests;
 use serde_json::{Map, Value};
 use vaultyard_api::object::annotation::FORMER;
 
-use self::patterns::{REDACTED, names_a_secret};
+pub use self::patterns::{REDACTED, names_a_secret};
 
 /// The fields in which users can write anything. Their keys are kept, and their values are removed.
 const FREE_FORM: [&str; 9] = [
@@ -69,7 +69,7 @@ impl Redactor {
     }
 
     /// Redacts a log. Its JSON lines remain valid JSON.
-    pub(super) fn lines(&self, text: &str) -> String {
+    pub fn lines(&self, text: &str) -> String {
         let mut redacted = String::with_capacity(text.len());
         for line in patterns::without_private_keys(&self.without_known(text)).lines() {
             match line.starts_with('{').then(|| serde_json::from_str(line).ok()).flatten() {
@@ -81,7 +81,8 @@ impl Redactor {
         redacted
     }
 
-    pub(super) fn text(&self, text: &str) -> String {
+    /// Redacts a message.
+    pub fn text(&self, text: &str) -> String {
         Self::together([self], text)
     }
 

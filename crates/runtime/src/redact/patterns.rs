@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 /// The replacement of a secret.
-pub(super) const REDACTED: &str = "[redacted]";
+pub const REDACTED: &str = "[redacted]";
 
 /// The endings of names whose value is a phrase, which may contain spaces.
 const PHRASES: [&str; 7] =
@@ -27,7 +27,7 @@ const WORDS: [&str; 12] = [
 const KEY_LENGTH: usize = 32;
 
 /// Returns whether a field, variable or flag with this name holds a secret. `tokenFile` and `secretName` do not.
-pub(super) fn names_a_secret(name: &str) -> bool {
+pub fn names_a_secret(name: &str) -> bool {
     let last_word = name.rsplit(['_', '-', '.']).next().unwrap_or(name);
     ["pin", "pass"].iter().any(|it| last_word.eq_ignore_ascii_case(it))
         || ends_with_any(name, &PHRASES)

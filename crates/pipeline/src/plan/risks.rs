@@ -1,0 +1,93 @@
+//! Derives the risks of a plan from its steps, so that no summary can contradict them.
+
+use serde::{Deserialize, Serialize};
+use vaultyard_plan::rollback_class::RollbackClass;
+use vaultyard_settings::{Action, Change};
+
+use super::{Impact, Plan, Restart, safeguards};
+
+/// A consequence that an approver must not miss.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Risk {
+    /// The category.
+    pub kind: RiskKind,
+    /// What is affected, and how.
+    pub message: String,
+}
+
+/// The categories of risks, in the order in which they are shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum RiskKind {
+    /// Secrets, credentials or snapshots are deleted or changed for good.
+    Data,
+    /// A principal can do more.
+    Access,
+    /// A rule or a check that protects the environment may be weaker.
+    Safeguard,
+    /// Requests fail or wait.
+    Downtime,
+}
+
+impl RiskKind {
+    /// Returns the heading of these risks.
+    pub fn heading(self) -> &'static str {
+        match self {
+            Self::Data => "Data deleted or changed for good",
+            Self::Access => "Access gained",
+            Self::Safeguard => "Safeguards weakened",
+            Self::Downtime => "Downtime",
+        }
+    }
+
+    pub(super) fn risk(self, message: impl Into<String>) -> Risk {
+        Risk { kind: self, message: message.into() }
+    }
+}
+
+pub(super) fn of(plan: &Plan) -> Vec<Risk> {
+    let mut risks = plan.review.risks.clone();
+    risks.extend(losses(plan).map(|it| RiskKind::Data.risk(it)));
+    let access = plan.settings.iter().flat_map(|it| &it.access);
+    risks.extend(access.filter(|it| it.widens()).map(|it| RiskKind::Access.risk(it.to_string())));
+    risks.extend(
+        safeguards::weakened(&plan.changes).into_iter().map(|it| RiskKind::Safeguard.risk(it)),
+    );
+    risks.extend(plan.impact.and_then(downtime).map(|it| RiskKind::Downtime.risk(it)));
+    risks.sort_by_key(|it| it.kind);
+    risks
+}
+
+fn losses(plan: &Plan) -> impl Iterator<Item = String> {
+    let describe = |it: &Change| match (&it.irreversible, it.action) {
+        (Some(effect), Action::Run) => Some(format!("{}: {effect}, and cannot be undone", it.path)),
+        (effect, _) => Some(format!("{}: {}", it.path, effect.as_ref()?)),
+    };
+    let snapshots = plan
+        .impact
+        .filter(|it| it.deletes_snapshots)
+        .map(|_| "the snapshots beyond the new spec.snapshots.retain".to_owned());
+    plan.settings.iter().flat_map(|it| &it.changes).filter_map(describe).chain(snapshots)
+}
+
+fn downtime(Impact { restart, servers: (before, _), .. }: Impact) -> Option<&'static str> {
+    match restart {
+        Restart::Full => Some("the whole cluster restarts, and requests fail meanwhile"),
+        Restart::Rolling | Restart::Possible if before == 1 => {
+            Some("requests wait while the only server restarts")
+        }
+        _ => None,
+    }
+}
+
+/// Describes the rollback of the servers and of the settings.
+pub(super) fn rollback(class: &RollbackClass, plan: &Plan) -> String {
+    let restarts = plan.impact.is_some_and(|it| it.restart == Restart::Full);
+    match (class.is_safe(), losses(plan).next()) {
+        (true, Some(_)) => {
+            "partial: it does not bring back what is deleted or changed for good".to_owned()
+        }
+        (true, None) if restarts => "the whole cluster restarts again".to_owned(),
+        _ => class.to_string(),
+    }
+}
