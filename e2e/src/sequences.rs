@@ -201,7 +201,8 @@ impl Driver<'_> {
                 _ => "$YES",
             };
             let line = format!("{} {options}", remedy["command"].replacen("vaultyard", "vy", 1));
-            println!("  remedy: {line}: {:?}", self.run(&line, LIMITS[0]).code);
+            let Said { code, stderr, .. } = self.run(&line, LIMITS[0]);
+            println!("  remedy: {line}: {code:?} {}", if code == Some(0) { "" } else { &stderr });
             None
         });
         (status, has_recovered)

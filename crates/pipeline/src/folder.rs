@@ -116,7 +116,15 @@ impl Folder {
             }
         };
         // After `eval "$(vaultyard env)"`, VAULTYARD_STATE names the directory of an environment.
-        let root = pipeline_directory(&root).unwrap_or(&root).to_owned();
+        // If that directory is lost, only the other variables show this.
+        let is_lost = !root.exists()
+            && pipeline.environments.iter().any(|it| root.ends_with(it.name.as_str()))
+            && vaultyard_runtime::system::variable("VAULT_CACERT")
+                .is_some_and(|it| Path::new(&it).starts_with(&root));
+        let root = pipeline_directory(&root)
+            .or(root.parent().filter(|_| is_lost))
+            .unwrap_or(&root)
+            .to_owned();
         if root.join("state.json").exists() {
             return Err(PipelineError::OfACluster(root).bad_input());
         }

@@ -59,9 +59,16 @@ pub(crate) fn describe(
             .kept
             .into_iter()
             .map(|it| format!("creates {it}"));
-        let changes = folder.settings_between([Some(&old), Some(&new)], environment)?.changes;
-        let lost =
-            changes.into_iter().filter_map(|it| Some(format!("{}: {}", it.path, it.irreversible?)));
+        let changes = match &state.approved_plan {
+            Some(plan) => folder.saved_plan(plan)?.settings.unwrap_or_default().changes,
+            None => folder.settings_between([Some(&old), Some(&new)], environment)?.changes,
+        };
+        let lost = changes.into_iter().filter_map(|it| {
+            Some(
+                format!("{}: {}", it.path, it.irreversible?)
+                    + &it.note.map(|it| format!(" ({it})")).unwrap_or_default(),
+            )
+        });
         remains.extend(
             kept.chain(lost).map(|it| format!("the rollback {verb} this part of {left}: {it}")),
         );

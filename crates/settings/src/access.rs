@@ -3,6 +3,7 @@
 //! A token has the policies of a login, of its entity and of that entity's groups. Together they never give more access
 //! than they do separately, so whatever a token can do, one of these principals can do too.
 
+mod change;
 mod changes;
 mod claim;
 mod confirm;
@@ -22,7 +23,7 @@ mod search;
 mod tests;
 mod verdicts;
 
-pub use changes::AccessChange;
+pub use change::AccessChange;
 pub(crate) use changes::{Comparison, changes};
 pub(crate) use confirm::confirm;
 pub(crate) use dependents::Dependents;

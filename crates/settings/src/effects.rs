@@ -1,6 +1,6 @@
 //! Reduces a plan to statements that can be compared with those of an approved plan.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -17,19 +17,29 @@ pub struct Effects {
     pub planned: BTreeSet<String>,
     /// The lesser effects that this approval also covers, because an interrupted run can leave them to do.
     pub implied: BTreeSet<String>,
+    /// The accessor of each mount that is deleted, by the statement that applies if another mount is there.
+    #[serde(default)]
+    pub mounts: BTreeMap<String, String>,
 }
 
 impl Effects {
     /// Returns the effects that an approval of `approved` does not cover.
     pub fn beyond<'a>(&'a self, approved: &'a Self) -> impl Iterator<Item = &'a String> {
-        self.planned.difference(&approved.planned).filter(|it| !approved.implied.contains(*it))
+        let replaced = self
+            .mounts
+            .iter()
+            .filter(|(it, accessor)| approved.mounts.get(*it).is_some_and(|it| it != *accessor));
+        self.planned
+            .difference(&approved.planned)
+            .filter(|it| !approved.implied.contains(*it))
+            .chain(replaced.map(|it| it.0))
     }
 }
 
 impl Summary {
     /// Adds the access changes, and derives the effects. `is_resumed` is whether an earlier apply was interrupted.
     pub(crate) fn complete(mut self, access: Comparison, is_resumed: bool) -> Self {
-        let Effects { planned, implied } = &mut self.effects;
+        let Effects { planned, implied, .. } = &mut self.effects;
         for change in &self.changes {
             let path = &change.path;
             planned.insert(match change.action {
@@ -69,6 +79,6 @@ impl Summary {
                 planned.extend(change.each());
             }
         }
-        Self { access: access.changes, ..self }
+        Self { access: access.changes, token_gains: access.tokens, ..self }
     }
 }

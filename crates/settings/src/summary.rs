@@ -26,6 +26,9 @@ pub struct Summary {
     pub released: Vec<String>,
     /// Non-blocking warnings.
     pub warnings: Vec<String>,
+    /// What any token gains that has one of the edited policies.
+    #[serde(skip)]
+    pub token_gains: Vec<AccessChange>,
     /// The same changes, for a comparison with an approved plan.
     #[serde(skip)]
     pub effects: crate::Effects,

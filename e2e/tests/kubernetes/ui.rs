@@ -32,7 +32,7 @@ pub(crate) fn shows_a_waiting_release(written: &Written) {
         "/releases",
         &[
             "<span>Rehearsed</span>",
-            "not an update of an earlier release",
+            "requests wait while the only server restarts",
             "Approve for production",
         ],
     );

@@ -19,7 +19,8 @@ const CORE: [&str; 6] = [
 ];
 
 /// The minutes to allow for tests that need more than the rest of their suite, with the builds of their parts.
-const LONG: [(&str, u64); 13] = [
+const LONG: [(&str, u64); 14] = [
+    ("::delivery::emergencies::", 8),
     ("_operations_lose_no_write", 10),
     ("::unsealers_die_at_each_of_their_steps", 30),
     ("::the_released_binary_is_upgraded", 15),

@@ -19,15 +19,14 @@ use vaultyard_runtime::milestones::MilestoneTracker;
 use vaultyard_runtime::progress::Progress;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::cluster::ClusterObject;
-use vaultyard_target_kubernetes::kind::CLUSTER_ROLE_BINDING;
+use vaultyard_target_kubernetes::kind::{CLUSTER_ROLE_BINDING, SECRET};
 use vaultyard_target_kubernetes::{Api, Reference};
 
 use super::check::{self, Wanted};
 use super::connect::{self, ClusterHandle};
 use super::{held_requests, install, plugins, ports, protection, retire, waiting};
 use crate::rollout_progress::RolloutProgress;
-use crate::wait;
-use crate::{Applied, ApplyRequest, ServerChange, Takeover};
+use crate::{Applied, ApplyRequest, ServerChange, Takeover, wait};
 
 /// The interval for polling the pods while the status does not change.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -91,7 +90,9 @@ async fn roll_out(
     let (object, names) = (handle.object(), &handle.names);
     let (release, objects) = checked(api, request, progress).await?;
     // These annotations must be set before the new version is declared. A new cluster needs none.
+    let mut is_revived = false;
     if let Ok(Some(existing)) = object.read().await {
+        is_revived = connect::silence(api, names).await.is_some();
         declared::want_snapshot(&object, &existing, &cluster.servers.version, request.snapshot)
             .await?;
         declared::keep_former(&object, &existing, names, &request.document).await?;
@@ -111,6 +112,12 @@ async fn roll_out(
         }
         ready => ready,
     }?;
+    // The servers are ready before new controllers notice that their CA was lost with their namespace.
+    let authority = Reference::within(SECRET, names.operations(), &names.authority());
+    if is_revived && matches!(api.get(&authority).await, Ok(None)) {
+        return Err(Failure::text(Kind::Failed, format!("the controllers are running, but cannot renew any certificate: {authority} is missing"))
+            .hint("restore it from your backup; without one, move the data to a new cluster before the certificates expire"));
+    }
     // Not earlier: pods that still run the previous document need these objects.
     retire::unwanted(api, cluster, progress).await?;
     let timeline = rollout.timeline();

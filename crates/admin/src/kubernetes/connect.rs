@@ -14,7 +14,7 @@ use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, failed};
 use vaultyard_runtime::system::{self, SystemClock};
 use vaultyard_target_kubernetes::cluster::ClusterObject;
-use vaultyard_target_kubernetes::kind::{LEASE, VAULT_CLUSTER};
+use vaultyard_target_kubernetes::kind::{LEASE, NAMESPACE, VAULT_CLUSTER};
 use vaultyard_target_kubernetes::lease::{self, Pulse};
 use vaultyard_target_kubernetes::{Api, ApiError, Reason, Reference};
 
@@ -207,9 +207,26 @@ impl ClusterHandle {
 pub async fn silence(api: &Api, names: &Names) -> Option<String> {
     let lease = Reference::within(LEASE, names.operations(), &names.cluster_controller());
     match lease::pulse(api, &lease, SystemClock.now()).await {
+        Ok(Pulse::Still { .. }) if lacks_operations(api, names).await => {
+            Some(operations_lost(names))
+        }
         Ok(Pulse::Still { since }) => Some(silent_since(since, names.operations())),
         Ok(Pulse::Beats) | Err(_) => None,
     }
+}
+
+/// Returns whether the controllers' namespace is known not to exist.
+pub(super) async fn lacks_operations(api: &Api, names: &Names) -> bool {
+    matches!(api.get(&Reference::within(NAMESPACE, "", names.operations())).await, Ok(None))
+}
+
+pub(super) fn operations_lost(names: &Names) -> String {
+    format!(
+        "the namespace {} does not exist, so the controllers and the private CA are gone; create it, restore the Secret {} \
+         from your backup, and run `vaultyard up`",
+        names.operations(),
+        names.authority()
+    )
 }
 
 fn silent_since(since: Option<Timestamp>, operations: &str) -> String {

@@ -66,6 +66,12 @@ pub async fn as_administrator<T>(
     let (account, audience) = (names.administrator(), names.audience());
     let lifetime = token_request::SHORTEST;
     let token = api.request_token(names.operations(), &account, Some(&audience), lifetime).await;
+    if token.is_err() && super::connect::lacks_operations(api, names).await {
+        return Err(Failure::text(
+            Kind::Failed,
+            format!("cannot log in: {}", super::connect::operations_lost(names)),
+        ));
+    }
     let token = token.map_err(|error| may_not(error, names))?.token;
     let root = trust::read(api, names).await?;
     let tls = client_config(root.as_bytes(), None, &["http/1.1"]).map_err(failed)?;

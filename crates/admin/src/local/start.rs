@@ -35,7 +35,11 @@ pub(super) async fn up(local: &Local, request: &ApplyRequest, progress: &Progres
         if !started.as_ref().is_err_and(|failure| failure.kind() == Kind::BadInput)
             || !is_running(local).await
         {
-            return started;
+            // No document is the cause of an unusable state directory.
+            let directory = local.directory()?.display().to_string();
+            return started.map_err(|it| {
+                if it.message().starts_with(&directory) { it.caused_by_change(false) } else { it }
+            });
         }
     }
     until_started(&local.control()?, *timeout, progress).await?;

@@ -71,7 +71,12 @@ fn situation(text: &str, events: &[(&str, Event)]) -> (ClusterName, Situation) {
 
 fn healthy(log: &Log) -> Situation {
     let health = Health::Healthy { since: None, rechecked: true };
-    Situation { env_state: log.environment_state(), votes: Tally::default(), health }
+    Situation {
+        env_state: log.environment_state(),
+        votes: Tally::default(),
+        health,
+        ..Situation::default()
+    }
 }
 
 fn promoted() -> Event {

@@ -43,6 +43,7 @@ impl Unsealer {
             Reason::Waiting(
                 Waiting::Trouble(_)
                 | Waiting::ToBeReplaced(_)
+                | Waiting::NeedsReplacement(_)
                 | Waiting::TakenOut
                 | Waiting::Removed,
             ) => LATE,

@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use vaultyard_model::ServerName;
+use vaultyard_model::observed::DAMAGED_STORAGE;
 
 use super::seen::{Absence, Trouble};
 use crate::record::Generation;
@@ -69,6 +70,11 @@ pub enum Waiting {
         hangs = HANGS_JOINING
     )]
     ToBeReplaced(String),
+    /// The first server hangs again after a restart. It is never wiped automatically.
+    #[error(
+        "{HANGS_JOINING} even after a restart, which indicates {DAMAGED_STORAGE}; run `vaultyard replace {0}` to rebuild it from the leader"
+    )]
+    NeedsReplacement(ServerName),
     /// A server that was removed from raft cannot be replaced yet.
     #[error(
         "it was removed from raft and receives no more writes; it restarts without its data as soon as the other servers have a quorum"

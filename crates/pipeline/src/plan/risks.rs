@@ -48,7 +48,14 @@ impl RiskKind {
 pub(super) fn of(plan: &Plan) -> Vec<Risk> {
     let mut risks = plan.review.risks.clone();
     risks.extend(losses(plan).map(|it| RiskKind::Data.risk(it)));
-    let access = plan.settings.iter().flat_map(|it| &it.access);
+    risks.extend(
+        plan.settings
+            .iter()
+            .flat_map(|it| &it.changes)
+            .filter_map(conditions)
+            .map(|it| RiskKind::Access.risk(it)),
+    );
+    let access = plan.settings.iter().flat_map(|it| it.access.iter().chain(&it.token_gains));
     risks.extend(access.filter(|it| it.widens()).map(|it| RiskKind::Access.risk(it.to_string())));
     risks.extend(
         safeguards::weakened(&plan.changes).into_iter().map(|it| RiskKind::Safeguard.risk(it)),
@@ -56,6 +63,35 @@ pub(super) fn of(plan: &Plan) -> Vec<Risk> {
     risks.extend(plan.impact.and_then(downtime).map(|it| RiskKind::Downtime.risk(it)));
     risks.sort_by_key(|it| it.kind);
     risks
+}
+
+/// Describes a change of who can log in, or of what an engine issues. No policy shows that, and each backend has its
+/// own fields, so every field counts that is not known to be harmless.
+fn conditions(Change { path, action, fields, .. }: &Change) -> Option<String> {
+    let has =
+        |parts: &[&str]| !path.contains("sys/") && path.split('/').any(|it| parts.contains(&it));
+    let is_harmless = |name: &&str| {
+        name.ends_with("ttl") || ["description", "policies", "token_policies"].contains(name)
+    };
+    let names =
+        Vec::from_iter(fields.iter().map(|it| it.name.as_str()).filter(|it| !is_harmless(it)))
+            .join(", ");
+    match action {
+        Action::Delete if has(&["mfa", "crls"]) => {
+            Some(format!("{path} no longer restricts logins"))
+        }
+        _ if names.is_empty() => None,
+        Action::Update if has(&["auth", "mfa", "oidc"]) => {
+            Some(format!("{path} may admit other clients: {names}"))
+        }
+        Action::Create if has(&["auth"]) && has(&["config"]) => {
+            Some(format!("{path} decides who can log in"))
+        }
+        Action::Update if has(&["role", "roles"]) => {
+            Some(format!("{path} may issue other credentials: {names}"))
+        }
+        _ => None,
+    }
 }
 
 fn losses(plan: &Plan) -> impl Iterator<Item = String> {

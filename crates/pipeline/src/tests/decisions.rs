@@ -113,8 +113,7 @@ async fn a_rollback_cannot_return_to_the_release_that_it_left() {
     fixture.roll_back(false).await.unwrap();
     let forward = fixture.at(1, async |context, _| {
         let left = Some(context.release.0.clone());
-        roll_back(context, &fixture::named("production"), left, Data::Keep, fixture::operator())
-            .await
+        crate::plan_rollback(context, &fixture::named("production"), left, false).await.map(drop)
     });
     assert!(forward.await.unwrap_err().message().contains("was rolled back"));
 }

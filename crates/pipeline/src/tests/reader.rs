@@ -84,8 +84,8 @@ async fn a_pipeline_is_idle_unless_a_delivery_holds_its_lock() {
     fixture.release("2.7.1").await;
     let mut reader = reader(&fixture);
     let folder = read(&mut reader).await.folder();
-    let lock = folder.lock().unwrap();
-    assert!(!read(&mut reader).await.is_idle && folder.lock().is_err());
+    let lock = folder.lock("deliver").unwrap();
+    assert!(!read(&mut reader).await.is_idle && folder.lock("deliver").is_err());
     lock.unlock().unwrap();
     assert!(read(&mut reader).await.is_idle);
 }

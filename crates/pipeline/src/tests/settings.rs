@@ -156,3 +156,32 @@ async fn the_size_of_the_settings_does_not_affect_that_of_the_release() {
     let text = fixture.at(commit, async |context, _| Ok(context.release.1.text().unwrap())).await;
     assert!(text.unwrap().len() < 1024);
 }
+
+#[tokio::test]
+async fn the_risks_include_access_that_no_role_s_policies_show() {
+    let fixture = Fixture::new(ALONE);
+    let spec = |path, role| {
+        format!(
+            "{{policies: {{ci: {{{path}: [read]}}}}, auth: {{approle: {{type: approle, paths: {{role/app: {role}}}}}}}}}"
+        )
+    };
+    fixture.commit_settings(&spec("kv/ci/*", "{token_ttl: 1h}"));
+    fixture.deliver().await;
+    for (path, role, risks) in [
+        ("kv/ci/a", "{token_ttl: 2h}", ""),
+        ("kv/*", "{token_ttl: 1h}", "any token with the policy ci gains read on kv/*"),
+        (
+            "kv/ci/*",
+            "{bind_secret_id: false}",
+            "auth/approle/role/app may admit other clients: bind_secret_id",
+        ),
+    ] {
+        let ending = fixture.at(fixture.commit_settings(&spec(path, role)), preview).await.unwrap();
+        assert_eq!(
+            String::from_iter(
+                ending.environments[0].plan.risks.iter().map(|it| it.message.as_str())
+            ),
+            risks
+        );
+    }
+}

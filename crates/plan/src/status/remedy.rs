@@ -1,6 +1,6 @@
 //! Chooses the remedy of the condition `Ready`.
 
-use vaultyard_model::observed::State;
+use vaultyard_model::observed::{DAMAGED_STORAGE, State};
 use vaultyard_model::status::Remedy;
 
 use super::Input;
@@ -27,6 +27,9 @@ pub(super) fn for_servers(
         match it.state().filter(|_| is_stuck) {
             Some(State::Sealed) => Some(Remedy::RestoreKeys),
             Some(State::Removed) => replace,
+            _ if unsealers.get(server).is_some_and(|it| it.reason.contains(DAMAGED_STORAGE)) => {
+                replace
+            }
             _ => replace.filter(|_| issues.iter().any(HealthIssue::is_damage)),
         }
     })

@@ -1,92 +1,24 @@
 //! The changes in effective access between two versions of the settings.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
-use serde::{Deserialize, Serialize};
 use vaultyard_access::{Capabilities, Difference, ListOrder, Policy, differences};
 
 use super::Directory;
+use super::change::{ADMINISTRATOR, AccessChange, INDIRECT};
 use super::evaluator::{Evaluator, evaluate};
 use super::indirect::{Escalations, Gain, clause};
 use super::methods::Entry;
 use super::policies::{DEFAULT, Policies, stock_default};
 use super::principals::{Principal, Role};
 
-/// The entry in `gains` of a principal that becomes an administrator.
-const ADMINISTRATOR: &str = "administrator access";
-const INDIRECT: &str = "indirect access";
-
-/// The capabilities that one principal gains and loses on one pattern. Higher-priority rules may exempt some paths.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct AccessChange {
-    /// The role, user, group or entity, with its namespace.
-    pub principal: String,
-    /// The pattern with its namespace, or a description of paths that are not known.
-    pub pattern: String,
-    /// The new capabilities. `deny` is a new deny rule.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub gains: Vec<String>,
-    /// The lost capabilities. `deny` is a removed deny rule.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub loses: Vec<String>,
-    /// The capabilities that now have constraints, such as allowed parameters.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub constrained: Vec<String>,
-    /// The capabilities that no longer have constraints.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub unconstrained: Vec<String>,
-}
-
-impl fmt::Display for AccessChange {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let parts = self.parts().into_iter().filter(|(_, names)| !names.is_empty());
-        let parts: Vec<_> =
-            parts.map(|(verb, names)| format!("{verb} {}", names.join(", "))).collect();
-        write!(f, "{} {} on {}", self.principal, parts.join(" and "), self.pattern)
-    }
-}
-
-impl AccessChange {
-    /// Returns whether the principal becomes able to give itself any access.
-    pub fn makes_administrator(&self) -> bool {
-        self.gains == [ADMINISTRATOR]
-    }
-
-    /// Returns whether the principal can do more afterwards, also because a deny rule is removed.
-    pub fn widens(&self) -> bool {
-        self.gains.iter().any(|it| it != "deny")
-            || self.loses.iter().any(|it| it == "deny")
-            || !self.unconstrained.is_empty()
-    }
-
-    /// Describes each capability separately, without the example of a way to indirect access, which can vary.
-    pub(crate) fn each(&self) -> impl Iterator<Item = String> {
-        let describe = |verb, name: &String| match name.as_str() {
-            ADMINISTRATOR | INDIRECT => format!("{} {verb} {name}", self.principal),
-            _ => format!("{} {verb} {name} on {}", self.principal, self.pattern),
-        };
-        self.parts()
-            .into_iter()
-            .flat_map(move |(verb, names)| names.iter().map(move |it| describe(verb, it)))
-    }
-
-    fn parts(&self) -> [(&'static str, &[String]); 4] {
-        [
-            ("gains", &self.gains),
-            ("gains unconstrained", &self.unconstrained),
-            ("loses", &self.loses),
-            ("loses unconstrained", &self.constrained),
-        ]
-    }
-}
-
 /// The comparison of two directories.
 #[derive(Default)]
 pub(crate) struct Comparison {
     /// The new administrators, and then the other changes by principal.
     pub(crate) changes: Vec<AccessChange>,
+    /// The gains of tokens that have an edited policy. They need no role, and outlive it.
+    pub(crate) tokens: Vec<AccessChange>,
     /// The principals whose policies change, even if their access stays the same.
     pub(crate) affected: BTreeSet<String>,
     /// The entities that have access only through their groups and roles. Logins create them at any time.
@@ -104,6 +36,7 @@ pub(crate) fn changes(before: &Directory, after: &Directory) -> Comparison {
                 .filter(|(_, it)| it.role == Role::Entity && !it.is_declared && it.own.is_empty());
             Comparison {
                 changes: [indirect(old, new), direct].concat(),
+                tokens: tokens(old, new),
                 affected,
                 clients: clients.map(|it| it.0.clone()).collect(),
             }
@@ -210,6 +143,36 @@ fn direct(old: &Evaluator<'_>, new: &Evaluator<'_>) -> (Vec<AccessChange>, BTree
     (changes, affected)
 }
 
+fn tokens(old: &Evaluator<'_>, new: &Evaluator<'_>) -> Vec<AccessChange> {
+    let mut changes = Vec::new();
+    for id @ (namespace, name) in
+        old.policies.ids().filter(|id| old.policies.text(*id) != new.policies.text(*id))
+    {
+        let [before, after] = [old.policies.get(id), new.policies.get(id)].map(Vec::from_iter);
+        let principal =
+            format!("any token with the policy {}", crate::Address::new(namespace, name));
+        let unknown = || AccessChange {
+            pattern: "any path".to_owned(),
+            gains: vec!["unknown access".to_owned()],
+            ..AccessChange::default()
+        };
+        let all = differences(&before, &after, new.directory.list_order).map_or_else(
+            |_| vec![unknown()],
+            |all| {
+                all.into_iter()
+                    .filter_map(|(it, difference)| change(it.as_str(), difference, [true; 2]))
+                    .collect()
+            },
+        );
+        changes.extend(
+            all.into_iter()
+                .filter(AccessChange::widens)
+                .map(|it| AccessChange { principal: principal.clone(), ..it }),
+        );
+    }
+    changes
+}
+
 /// Compares two versions of a principal. The principal's name is left empty in the results.
 fn compare(
     sides: [Option<&Principal<'_>>; 2],
@@ -231,7 +194,9 @@ fn compare(
     let mut changes: Vec<_> = match differences(&old, &new, order) {
         Ok(found) => found
             .into_iter()
-            .filter_map(|(it, difference)| change(it.as_str(), difference, sides))
+            .filter_map(|(it, difference)| {
+                change(it.as_str(), difference, sides.map(|it| it.is_some()))
+            })
             .collect(),
         Err(error) => vec![opaque(format!("any path, because {error}"), true)],
     };
@@ -247,17 +212,17 @@ fn compare(
 fn change(
     pattern: &str,
     difference: Difference,
-    [old, new]: [Option<&Principal<'_>>; 2],
+    [existed, exists]: [bool; 2],
 ) -> Option<AccessChange> {
     let names = |capabilities: Capabilities, applies: bool| -> Vec<_> {
         capabilities.iter().filter(|_| applies).map(|it| it.to_string()).collect()
     };
     // A new principal loses nothing, and a removed one gains nothing, whatever the baseline has.
     let change = AccessChange {
-        gains: names(difference.gained, new.is_some()),
-        loses: names(difference.lost, old.is_some()),
-        constrained: names(difference.constrained, old.and(new).is_some()),
-        unconstrained: names(difference.unconstrained, old.and(new).is_some()),
+        gains: names(difference.gained, exists),
+        loses: names(difference.lost, existed),
+        constrained: names(difference.constrained, existed && exists),
+        unconstrained: names(difference.unconstrained, existed && exists),
         ..AccessChange::default()
     };
     (change != AccessChange::default())

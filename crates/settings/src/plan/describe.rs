@@ -35,6 +35,23 @@ pub(super) fn summary(
         ..Summary::default()
     };
     let mut access = access::Comparison::default();
+    for Step { item, .. } in decisions.steps.iter().filter(|it| it.operation == StepKind::Delete) {
+        let prefix = match item.kind {
+            Kind::Engine => "",
+            Kind::AuthMethod => "auth/",
+            _ => continue,
+        };
+        let accessor = state
+            .live
+            .mounts
+            .accessor_of(&item.address.sibling(format!("{prefix}{}/config", item.name())));
+        summary
+            .effects
+            .mounts
+            .extend(accessor.map(|it| {
+                (format!("another mount at {} is deleted", item.address), it.to_owned())
+            }));
+    }
     let mut steps: Vec<_> = decisions.steps.iter().filter(|it| it.writes()).collect();
     if !steps.is_empty() {
         steps.sort_by_key(|step| step.class.stage(&step.item));

@@ -65,7 +65,19 @@ fn production_stays_protected_through_lost_approver_keys_and_a_rebuild() {
     assert!(is_protected() && run("$vaultyard history").done().contains("approvers reset"));
     during_maintenance(&format!("$vy unseal --yes {name}"));
 
-    let _ = production.kubectl(&["delete", "namespace", name, &format!("{name}-operations")]);
+    let operations = format!("{name}-operations");
+    run(&format!("kubectl -n {operations} get secret {name}-authority -o json > ca.json; kubectl delete namespace {operations}")).done();
+    for command in ["$vy status 2>&1", "$vy login 2>&1", "$vy up 2>&1"] {
+        let output = run(command);
+        assert!(
+            output.code != Some(0) && output.stdout.contains(&format!("{name}-authority")),
+            "{output:#?}"
+        );
+    }
+    run("kubectl create -f ca.json; $vy up").done();
+    assert!(is_protected());
+
+    let _ = production.kubectl(&["delete", "namespace", name, &operations]);
     let refused = run("$vy up");
     let id = refused.stderr.split("replacesCluster: \"").nth(1).and_then(|it| it.split('"').next());
     assert!(refused.code == Some(5) && id.is_some(), "{refused:#?}");

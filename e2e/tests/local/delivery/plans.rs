@@ -109,5 +109,8 @@ fn every_difference_in_production_is_in_a_signed_plan() {
     assert_eq!(deliver(&team.home).code, Some(5));
     assert!(in_production(&team.home, "bao read archive/written").contains("later"));
     team.sign();
+    in_production(&team.home, "bao secrets disable archive; bao secrets enable -path=archive kv");
+    assert!(deliver(&team.home).stdout.contains("another mount at sys/mounts/archive"));
+    team.sign();
     team.deliver(0);
 }

@@ -75,6 +75,7 @@ fn a_protected_environment_returns_to_the_old_minor_during_maintenance() {
     assert_eq!(versions_in(&home, &["--environment", "production"]), ["2.6.2"]);
     assert!(!in_production(&home, "bao secrets list").contains("after/"));
 
+    let _ = home.run(&["maintenance", "production", "--end"]).done();
     let _ = delivered("2.7.2", REFUSED).done();
     assert_eq!(versions_in(&home, &["--environment", "production"]), ["2.7.2"]);
 }

@@ -71,7 +71,7 @@ fn risks(plan: &Plan) -> Vec<String> {
         .to_owned(),
     ];
     for group in plan.risks.chunk_by(|one, other| one.kind == other.kind) {
-        // The section on access repeats these.
+        // The sections on settings and access repeat these.
         let shown = if group[0].kind == RiskKind::Access { MAX_GAINS } else { group.len() };
         lines.push(format!("  {}:", group[0].kind.heading()));
         lines.extend(group.iter().take(shown).map(|it| format!("    {}", it.message)));
@@ -116,10 +116,11 @@ mod tests {
     fn a_long_value_appears_as_a_diff_and_control_characters_are_escaped() {
         let keys = |last: &str| Some(json!(["a".repeat(60), "b".repeat(60), "c", last]));
         let (before, after) = (keys("d"), keys("\u{1b}[2K"));
-        let changes = vec![Difference { path: "approvers".to_owned(), before, after }];
+        let mut plan = Plan::default();
+        plan.changes = vec![Difference { path: "approvers".to_owned(), before, after }];
         assert_eq!(
-            shown("production", &Plan { changes, ..Plan::default() }),
-            "\nproduction changes:\n  approvers:\n    @@ -3,2 +3,2 @@\n     c\n    -d\n    +\\u{1b}[2K\n"
+            shown("production", &plan),
+            "\nproduction changes:\n  Risks: none\n\n  approvers:\n    @@ -3,2 +3,2 @@\n     c\n    -d\n    +\\u{1b}[2K\n\n"
         );
     }
 }

@@ -458,6 +458,17 @@ fn a_server_that_hangs_in_unseal_is_restarted_without_a_quorum_unless_it_is_busy
 }
 
 #[test]
+fn a_first_server_that_hangs_after_a_restart_asks_to_be_replaced() {
+    let mut seen = half_joined(Own::Hangs("nothing".to_owned()), 2, 0);
+    (seen.server, seen.memory.restarted_for) =
+        (ClusterName::new("vault").unwrap().server(0), Some(Wipe::HalfJoined));
+    assert_eq!(
+        decide(&seen),
+        Decision::Hold(Waiting::NeedsReplacement(seen.server.clone()).into())
+    );
+}
+
+#[test]
 fn a_follower_that_may_still_join_is_left_alone() {
     assert_eq!(
         decide(&half_joined(Own::Uninitialised, 0, 29)),

@@ -89,9 +89,12 @@ pub(super) fn waits_too_long(seen: &UnsealFacts) -> bool {
 }
 
 fn hangs(seen: &UnsealFacts, why: &str) -> Decided {
-    let waiting = match is_stuck(seen, HANG_LASTS) && !seen.server.initialises() {
-        true => Waiting::ToBeReplaced(why.to_owned()),
-        false => Waiting::Server(why.to_owned()),
+    let waiting = match (is_stuck(seen, HANG_LASTS), seen.server.initialises()) {
+        (true, false) => Waiting::ToBeReplaced(why.to_owned()),
+        (true, true) if seen.memory.restarted_for == Some(Wipe::HalfJoined) => {
+            Waiting::NeedsReplacement(seen.server.clone())
+        }
+        _ => Waiting::Server(why.to_owned()),
     };
     Ok(unstick(seen)?.map_or_else(|| hold(waiting), Decision::Do))
 }

@@ -5,10 +5,7 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
-use serde_json::Value;
 use vaultyard_delivery::approval::Vote;
-use vaultyard_delivery::source::Commit;
-use vaultyard_runtime::rollback::restore::Restore;
 use vaultyard_settings::{Item, Settings};
 
 use crate::tests::PROTECTED;

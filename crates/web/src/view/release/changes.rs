@@ -1,9 +1,11 @@
 //! The plan of a release for one environment: its consequences first, and then the details.
 
+use std::collections::BTreeSet;
+
 use askama::Template;
 use askama::filters::HtmlSafe;
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_pipeline::{EnvironmentRecord, PipelineState, Plan, RiskKind};
+use vaultyard_pipeline::{EnvironmentRecord, PipelineState, Plan};
 use vaultyard_settings::access::AccessChange;
 use vaultyard_settings::{Action, Change};
 
@@ -118,8 +120,10 @@ impl Changes {
 }
 
 fn warnings(plan: &Plan) -> Vec<String> {
-    // Access has a table of its own.
-    let risks = plan.risks.iter().filter(|it| it.kind != RiskKind::Access);
+    let in_table = BTreeSet::from_iter(
+        plan.settings.iter().flat_map(|it| &it.access).map(ToString::to_string),
+    );
+    let risks = plan.risks.iter().filter(|it| !in_table.contains(&it.message));
     let mut all = Vec::from_iter(risks.map(|it| format!("{}: {}", it.kind.heading(), it.message)));
     all.extend(plan.not_compared.iter().map(|it| format!("The plan may be incomplete: {it}")));
     all.extend(plan.review.notes.iter().map(|note| format!("This release {note}")));

@@ -64,6 +64,11 @@ fn access_tile(plan: &Plan) -> Tile {
             || !it.constrained.is_empty()
     });
     match (gain, lose) {
+        (0, _) if plan.risks.iter().any(|it| it.kind == RiskKind::Access) => Tile::new(
+            "Access",
+            Tone::Warning.badge("May widen"),
+            "through existing tokens, or the conditions of a role",
+        ),
         (0, 0) if !plan.not_compared.is_empty() => not_compared("Access"),
         (0, 0) => Tile::new(
             "Access",
