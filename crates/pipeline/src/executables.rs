@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use aws_lc_rs::digest::{Context, SHA256};
@@ -13,6 +14,7 @@ use vaultyard_model::cluster::Seal;
 use vaultyard_model::verification::{Probe, Verification};
 use vaultyard_runtime::error::RuntimeError;
 use vaultyard_runtime::failure::{Advice, Failure};
+use vaultyard_runtime::system;
 
 use crate::PipelineError;
 
@@ -61,6 +63,18 @@ pub(crate) fn changed<'a>(files: &'a Digests, directory: &Path) -> Vec<&'a Strin
     let differs =
         |file: &str, expected| digest(&directory.join(file)).ok().as_ref() != Some(expected);
     files.iter().filter(|(file, expected)| differs(file, expected)).map(|(file, _)| file).collect()
+}
+
+/// Returns whether a program is executable, in `directory` or on the `PATH`.
+pub(crate) fn can_run(program: &str, directory: &Path) -> bool {
+    let path = if program.contains('/') {
+        String::new()
+    } else {
+        system::variable("PATH").unwrap_or_else(|| "/usr/bin:/bin".to_owned())
+    };
+    path.split(':').any(|it| {
+        directory.join(it).join(program).metadata().is_ok_and(|it| it.mode() & 0o111 != 0)
+    })
 }
 
 /// Returns whether the first line of a script ends with CRLF, which neither the kernel nor a shell accepts.

@@ -126,7 +126,7 @@ pub async fn reset_approvers(
     if let Some(obstacle) = unattainable(&policy, now) {
         return Err(PipelineError::Unattainable(environment.clone(), obstacle).bad_input());
     }
-    identity::select(context, environment, Access::Use).await?;
+    crate::select(context, environment, Access::Use).await?;
     // Nothing may change that cannot be logged.
     folder.key(now)?;
     let cluster = context.cluster(environment, &context.release.1)?;

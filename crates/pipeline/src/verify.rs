@@ -128,13 +128,30 @@ fn declared(
     Ok(declared.transpose()?.map(|it| it.for_environment(environment, original)))
 }
 
-/// Fails if this machine lacks a file that the checks log in with.
+/// Fails if this machine lacks a file that the checks run or log in with.
 pub(crate) fn check_files(cluster: &Cluster<'_>) -> Result<(), Failure> {
-    let unreadable = |error| Failure::text(Kind::Failed, format!("cannot run the checks: {error}"));
-    declared(cluster)?
-        .iter()
-        .flat_map(login_files)
-        .try_for_each(|file| read_private(file).map(drop).map_err(unreadable))
+    let (Some(checks), checkout) = (declared(cluster)?, &cluster.context.folder.checkout) else {
+        return Ok(());
+    };
+    let replaced = executables::changed(&cluster.release.scripts, checkout);
+    let programs = checks.checks.iter().filter_map(|check| match &check.probe {
+        Probe::Command(words) => {
+            words.first().filter(|it| !replaced.contains(it) && !executables::can_run(it, checkout))
+        }
+        _ => None,
+    });
+    // The replaced scripts of an earlier release are skipped.
+    let scripts = replaced.iter().filter(|it| {
+        cluster.context.release.1.scripts.get(**it) == cluster.release.scripts.get(**it)
+            && !checkout.join(it).exists()
+    });
+    let missing =
+        programs.chain(scripts.copied()).map(|it| format!("{it} is missing or not executable"));
+    let unreadable =
+        login_files(&checks).filter_map(|it| Some(read_private(it).err()?.to_string()));
+    unreadable.chain(missing).next().map_or(Ok(()), |it| {
+        Err(Failure::text(Kind::Failed, format!("cannot run the checks: {it}")))
+    })
 }
 
 /// Runs the checks. `Ok(Err)` is evidence against the release, and `Err` is a failure that has another cause.

@@ -89,6 +89,7 @@ impl Cluster<'_> {
         (baseline.steps, baseline.cluster_plan) = (Some(steps), cluster_plan);
         match self.plan_settings(options).await {
             Ok(planned) => baseline.settings = planned.map(|(plan, _)| plan.summary),
+            Err(failure) if failure.is_caused_by_change() => baseline.not_compared.push(format!("the release is likely to fail, because the running cluster rejects its settings: {failure}")),
             Err(failure) => {
                 baseline.not_compared.push(format!("cannot plan the settings: {failure}"))
             }

@@ -6,6 +6,9 @@ use vaultyard_settings::{Action, Change};
 
 use super::{Impact, Plan, Restart, safeguards};
 
+/// The fields that are harmless, or whose effect the access changes show.
+const HARMLESS: [&str; 3] = ["description", "policies", "token_policies"];
+
 /// A consequence that an approver must not miss.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Risk {
@@ -48,13 +51,7 @@ impl RiskKind {
 pub(super) fn of(plan: &Plan) -> Vec<Risk> {
     let mut risks = plan.review.risks.clone();
     risks.extend(losses(plan).map(|it| RiskKind::Data.risk(it)));
-    risks.extend(
-        plan.settings
-            .iter()
-            .flat_map(|it| &it.changes)
-            .filter_map(conditions)
-            .map(|it| RiskKind::Access.risk(it)),
-    );
+    risks.extend(plan.settings.iter().flat_map(|it| &it.changes).filter_map(unjudged));
     let access = plan.settings.iter().flat_map(|it| it.access.iter().chain(&it.token_gains));
     risks.extend(access.filter(|it| it.widens()).map(|it| RiskKind::Access.risk(it.to_string())));
     risks.extend(
@@ -65,33 +62,39 @@ pub(super) fn of(plan: &Plan) -> Vec<Risk> {
     risks
 }
 
-/// Describes a change of who can log in, or of what an engine issues. No policy shows that, and each backend has its
-/// own fields, so every field counts that is not known to be harmless.
-fn conditions(Change { path, action, fields, .. }: &Change) -> Option<String> {
-    let has =
-        |parts: &[&str]| !path.contains("sys/") && path.split('/').any(|it| parts.contains(&it));
+/// Returns the risk of a change that no policy shows. Each backend has its own fields, so every field counts that is not
+/// known to be harmless.
+fn unjudged(Change { path, action, fields, irreversible, .. }: &Change) -> Option<Risk> {
+    let is_system = path.split('/').any(|it| it == "sys");
+    let has = |parts: &[&str]| path.split('/').any(|it| parts.contains(&it));
     let is_harmless = |name: &&str| {
-        name.ends_with("ttl") || ["description", "policies", "token_policies"].contains(name)
+        name.ends_with("ttl") || name.starts_with("member_") || HARMLESS.contains(name)
     };
     let names =
         Vec::from_iter(fields.iter().map(|it| it.name.as_str()).filter(|it| !is_harmless(it)))
             .join(", ");
-    match action {
+    let (kind, effect) = match action {
+        Action::Delete if irreversible.is_some() || has(&["acl"]) => return None,
         Action::Delete if has(&["mfa", "crls"]) => {
-            Some(format!("{path} no longer restricts logins"))
+            (RiskKind::Access, "no longer restricts logins".to_owned())
         }
-        _ if names.is_empty() => None,
-        Action::Update if has(&["auth", "mfa", "oidc"]) => {
-            Some(format!("{path} may admit other clients: {names}"))
+        Action::Delete if is_system || has(&["config"]) => {
+            (RiskKind::Safeguard, "is removed".to_owned())
+        }
+        _ if names.is_empty() || path.contains("sys/policies/acl/") => return None,
+        Action::Update if !is_system && has(&["auth", "identity"]) => {
+            (RiskKind::Access, format!("may admit other clients: {names}"))
         }
         Action::Create if has(&["auth"]) && has(&["config"]) => {
-            Some(format!("{path} decides who can log in"))
+            (RiskKind::Access, "decides who can log in".to_owned())
         }
-        Action::Update if has(&["role", "roles"]) => {
-            Some(format!("{path} may issue other credentials: {names}"))
+        Action::Update if !is_system && has(&["role", "roles"]) => {
+            (RiskKind::Access, format!("may issue other credentials: {names}"))
         }
-        _ => None,
-    }
+        Action::Create if !has(&["config"]) && !names.contains("audit_non_hmac") => return None,
+        _ => (RiskKind::Safeguard, format!("changes {names}")),
+    };
+    Some(kind.risk(format!("{path} {effect}")))
 }
 
 fn losses(plan: &Plan) -> impl Iterator<Item = String> {
@@ -120,9 +123,7 @@ fn downtime(Impact { restart, servers: (before, _), .. }: Impact) -> Option<&'st
 pub(super) fn rollback(class: &RollbackClass, plan: &Plan) -> String {
     let restarts = plan.impact.is_some_and(|it| it.restart == Restart::Full);
     match (class.is_safe(), losses(plan).next()) {
-        (true, Some(_)) => {
-            "partial: it does not bring back what is deleted or changed for good".to_owned()
-        }
+        (true, Some(_)) => "it does not bring back what is deleted or changed for good".to_owned(),
         (true, None) if restarts => "the whole cluster restarts again".to_owned(),
         _ => class.to_string(),
     }

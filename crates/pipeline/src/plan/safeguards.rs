@@ -7,7 +7,7 @@ use vaultyard_delivery::difference::{Difference, inline};
 use vaultyard_model::duration::parse_with_days;
 
 /// The paths below which the fields are safeguards.
-const SAFEGUARDS: [&str; 15] = [
+const SAFEGUARDS: [&str; 19] = [
     "approvals.",
     "signers",
     "verification",
@@ -22,7 +22,11 @@ const SAFEGUARDS: [&str; 15] = [
     "spec.snapshots.store",
     "spec.snapshots.interval",
     "spec.snapshots.restoreTest",
-    "spec.ingress.proxy.open",
+    "spec.ingress",
+    "spec.servers.configuration",
+    "spec.servers.environment",
+    "spec.kubernetes.egress",
+    "spec.keys",
 ];
 
 /// Describes the changes that may weaken a safeguard.
@@ -42,7 +46,8 @@ pub(super) fn weakened(changes: &[Difference]) -> Vec<String> {
             .iter()
             .any(|(entry, _)| path.strip_prefix(entry).is_some_and(|it| it.starts_with('.')))
     };
-    let is_safeguard = |path: &str| SAFEGUARDS.iter().any(|it| path.starts_with(it));
+    let is_first = changes.iter().any(|it| it.path == "metadata.name" && it.before.is_none());
+    let is_safeguard = |path: &str| !is_first && SAFEGUARDS.iter().any(|it| path.starts_with(it));
     let removed = named.iter().filter(|(entry, is_removed)| *is_removed && is_safeguard(entry));
     let others = changes.iter().filter(|it| is_safeguard(&it.path) && !is_in_named(&it.path));
     others
@@ -83,16 +88,15 @@ fn describe(Difference { path, before, after }: &Difference) -> Vec<String> {
         "access" | "after" | "freezes" => return only_in(before, after, "loses"),
         "soak" => duration(after) < duration(before),
         "validFor" => duration(before).zip(duration(after)).is_none_or(|(old, new)| new > old),
-        "interval" | "restoreTest" => after.is_some() && duration(after).is_none(),
+        "stdout" => text(before) == "true",
         "protected" | "promotion" | "drift" | "undeclaredAccess" => {
             ["true", "manual", "enforce", "fail"].contains(&text(before).as_str())
         }
         "withoutRehearsal" => before.is_none(),
-        "overlay" | "renamedFrom" | "replacesCluster" | "timeLimit" | "context" | "namespace" => {
-            false
-        }
-        // The defaults of an image policy are strict.
-        _ => before.is_some() || path.starts_with("spec.images.policy."),
+        "log_level" | "overlay" | "renamedFrom" | "replacesCluster" | "timeLimit" | "context"
+        | "namespace" => false,
+        // The defaults of a cluster's document are strict.
+        _ => before.is_some() || path.starts_with("spec.") && text(after) != "{}",
     };
     let verb = if after.is_none() { "is removed" } else { "changes" };
     Vec::from_iter(is_weaker.then(|| format!("{path} {verb}")))

@@ -42,7 +42,10 @@ fn redacted(path: &str, text: &str) -> String {
     };
     match text.split_once("://") {
         // The path of a webhook or a collector is often its only credential.
-        Some((scheme, rest)) if name == "url" || name.ends_with("_URL") => {
+        Some((scheme, rest))
+            if ["url", "command"].contains(&name) && !text.contains(' ')
+                || name.ends_with("_URL") =>
+        {
             let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
             let host = authority.rsplit('@').next().unwrap_or_default();
             if host == rest { text.to_owned() } else { format!("{scheme}://{host}/{REDACTED}") }
@@ -62,7 +65,17 @@ fn redacted(path: &str, text: &str) -> String {
 fn for_each_text(path: &str, value: &mut Value, visit: &mut impl FnMut(&str, &mut String)) {
     match value {
         Value::String(text) => visit(path, text),
-        Value::Array(items) => items.iter_mut().for_each(|it| for_each_text(path, it, visit)),
+        Value::Array(items) => {
+            let mut follows_flag = false;
+            for item in items {
+                let path = if follows_flag { &format!("{path}.password") } else { path };
+                follows_flag = item.as_str().is_some_and(|it| {
+                    ["-u", "--user"].contains(&it)
+                        || it.starts_with('-') && !it.contains('=') && names_a_secret(it)
+                });
+                for_each_text(path, item, visit);
+            }
+        }
         Value::Object(fields) => {
             // A container's variable is `{name: NAME, value: VALUE}`.
             let variable = fields.get("name").and_then(Value::as_str).map(str::to_owned);
@@ -85,7 +98,7 @@ mod tests {
     fn secrets_are_removed_from_every_part_and_other_values_stay() {
         let after = json!({
             "pipeline": {"notifications": {"url": "https://hooks.example.com/T0/hunter2"}},
-            "verification": {"checks": {"a": {"request": {"body": {"password": "hunter3"}}}}},
+            "verification": {"checks": {"a": {"request": {"body": {"password": "hunter3"}}}, "b": {"command": ["curl", "--password", "hunter7", "https://chat/hunter8"]}}},
             "spec": {"servers": {
                 "configuration": {"log_level": "debug"},
                 "environment": {"API_TOKEN": "hunter4", "HTTPS_PROXY": "http://ann:hunter5@proxy:3128"},

@@ -94,10 +94,10 @@ async fn reset_approvers_are_in_force_at_once_and_appear_in_the_next_plan() {
     let line = format!("eve@example.com {}", key("eve").public_key().to_openssh().unwrap());
     std::fs::write(fixture.directory.path().join("approvers"), line).unwrap();
     assert!(
-        needs_approval(&fixture.deliver().await)
-            && fixture.vote_at(0, "eve", Vote::Approval).await.is_err()
+        needs_approval(&fixture.release_policy("one").await)
+            && fixture.vote_at(1, "eve", Vote::Approval).await.is_err()
     );
-    let reset = fixture.at(0, async |context, _| {
+    let reset = fixture.at(1, async |context, _| {
         let (production, file) =
             (&named("production"), context.folder.checkout.join("pipeline.yaml"));
         reset_approvers(
@@ -117,8 +117,8 @@ async fn reset_approvers_are_in_force_at_once_and_appear_in_the_next_plan() {
             .concat()
             .contains("approvers reset by dee")
     );
-    assert!(fixture.vote_at(0, "bob", Vote::Approval).await.is_err());
-    fixture.vote_at(0, "eve", Vote::Approval).await.unwrap();
+    assert!(fixture.vote_at(1, "bob", Vote::Approval).await.is_err());
+    fixture.vote_at(1, "eve", Vote::Approval).await.unwrap();
     assert!(fixture.deliver().await.arrived);
 }
 
@@ -145,4 +145,25 @@ async fn a_copy_is_destroyed_after_its_rehearsal_has_left_the_pipeline() {
     fixture.clusters.0.borrow_mut().outage = None;
     assert!(fixture.deliver().await.failed.is_empty());
     assert_eq!(fixture.calls(), ["rehearsal: discard"]);
+}
+
+#[tokio::test]
+async fn a_missing_program_or_login_file_postpones_a_release_before_it_starts() {
+    for check in [
+        "command: [not-installed]",
+        "login: {tokenFile: /missing}, request: {path: sys/mounts, expect: {status: 200}}",
+    ] {
+        let fixture = Fixture::new("[{name: production}], verification: checks.yaml");
+        let header =
+            "apiVersion: vaultyard.dev/v1alpha1\nkind: Verification\nmetadata: {name: vault}";
+        std::fs::write(
+            fixture.directory.path().join("checks.yaml"),
+            format!("{header}\nspec: {{checks: [{{name: a, {check}}}]}}"),
+        )
+        .unwrap();
+        assert!(
+            matches!(last_step(&fixture.release("2.7.2").await), Next::Wait(Why::Postponed(_)))
+                && fixture.calls().is_empty()
+        );
+    }
 }

@@ -49,7 +49,11 @@ async fn a_deployed_release_keeps_the_plan_that_it_had() {
         let plan =
             state.plan(&release.digest, &state.environments[1], NOW.parse().unwrap()).unwrap();
         (
-            plan.changes.iter().map(|it| it.path.clone()).collect::<String>(),
+            plan.changes
+                .iter()
+                .map(|it| it.path.clone())
+                .filter(|it| it.starts_with("spec."))
+                .collect::<String>(),
             plan.impact.map(|it| it.restart),
         )
     });

@@ -185,3 +185,28 @@ async fn the_risks_include_access_that_no_role_s_policies_show() {
         );
     }
 }
+
+#[tokio::test]
+async fn a_field_counts_as_a_risk_unless_it_is_known_to_be_harmless() {
+    let fixture = Fixture::new(ALONE);
+    let spec = |more, paths| {
+        format!(
+            "{{engines: {{transit: {{type: transit, paths: {{keys/a: {{type: aes256-gcm96}}, {paths}}}, {more}}}}}}}"
+        )
+    };
+    fixture.commit_settings(&spec("", ""));
+    fixture.deliver().await;
+    for (more, paths, kind) in [
+        ("description: new", "", None),
+        ("tune: {audit_non_hmac_response_keys: [plaintext]}", "", Some(crate::RiskKind::Safeguard)),
+        ("", "keys/a/config: {exportable: true}", Some(crate::RiskKind::Data)),
+    ] {
+        let ending =
+            fixture.at(fixture.commit_settings(&spec(more, paths)), preview).await.unwrap();
+        assert_eq!(
+            ending.environments[0].plan.risks.first().map(|it| it.kind),
+            kind,
+            "{more}{paths}"
+        );
+    }
+}

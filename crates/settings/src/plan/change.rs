@@ -43,16 +43,20 @@ pub(super) fn created(item: &Item, class: Class) -> Change {
         (_, Class::ExternalAccount) => {
             change(item, Action::Create, fields, Some("changes the account's credentials"))
         }
+        // The configuration of a key that may exist already.
+        _ if item.address.path.ends_with("/config") => {
+            Change { action: Action::Create, ..updated(item, fields) }
+        }
         _ => change(item, Action::Create, fields, None),
     }
 }
 
-pub(super) fn updated(item: &Item, class: Class, fields: Vec<FieldChange>) -> Change {
-    let reason = |field: &FieldChange| match (class, field.name.as_str(), field.after.as_ref()?) {
-        (_, "options.version", version) if version == "2" => {
+pub(super) fn updated(item: &Item, fields: Vec<FieldChange>) -> Change {
+    let reason = |field: &FieldChange| match (field.name.as_str(), field.after.as_ref()?) {
+        ("options.version", version) if version == "2" => {
             Some("upgrades the engine to KV version 2")
         }
-        (Class::TransitKey, "exportable" | "allow_plaintext_backup", Value::Bool(true)) => {
+        ("exportable" | "allow_plaintext_backup", Value::Bool(true)) => {
             Some("makes the key exportable")
         }
         _ => None,

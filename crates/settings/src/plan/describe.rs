@@ -73,7 +73,7 @@ fn describe(state: &State<'_>, step: &Step, dependents: &Dependents<'_>) -> Chan
             consequences: dependents.of_deletion(item),
             ..deleted(item, *class, &state.live.mounts)
         },
-        _ => updated(item, *class, fields(state, step)),
+        _ => updated(item, fields(state, step)),
     };
     change.drift = !step.drifted.is_empty() || step.is_lost;
     change.note = note(state, step).map(str::to_owned);

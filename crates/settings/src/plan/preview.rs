@@ -35,7 +35,7 @@ pub fn preview(before: &Settings, after: &Settings) -> Summary {
             Some(former) => {
                 let (before, after) =
                     (flatten(item.kind, &former.fields), flatten(item.kind, &item.fields));
-                Some(updated(item, class, field_changes(&before, &after)))
+                Some(updated(item, field_changes(&before, &after)))
             }
         });
     }

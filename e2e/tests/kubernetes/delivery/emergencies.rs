@@ -70,7 +70,8 @@ fn production_stays_protected_through_lost_approver_keys_and_a_rebuild() {
     for command in ["$vy status 2>&1", "$vy login 2>&1", "$vy up 2>&1"] {
         let output = run(command);
         assert!(
-            output.code != Some(0) && output.stdout.contains(&format!("{name}-authority")),
+            (output.code == Some(0)) == command.contains("status")
+                && output.stdout.contains(&format!("{name}-authority")),
             "{output:#?}"
         );
     }

@@ -98,6 +98,8 @@ fn its_copy_reaches_nothing_elsewhere_and_people_change_it_only_when_that_is_app
     approve(&home, "maintenance");
     let _ = (maintenance().done(), rekey().done());
     assert!(home.run(&["history"]).done().contains("maintenance until"));
+    let _ = home.run(&["maintenance", "production", "--end"]).done();
+    assert_eq!(rekey().code, Some(5));
 
     advise(&home, "2.7.2");
     let _ = home.write("production.yaml", "spec: {images: {policy: {}}}");

@@ -462,6 +462,7 @@ fn a_first_server_that_hangs_after_a_restart_asks_to_be_replaced() {
     let mut seen = half_joined(Own::Hangs("nothing".to_owned()), 2, 0);
     (seen.server, seen.memory.restarted_for) =
         (ClusterName::new("vault").unwrap().server(0), Some(Wipe::HalfJoined));
+    seen.volume = Some(Ok(VolumeSeen { intent: None, answer: None, released: None }));
     assert_eq!(
         decide(&seen),
         Decision::Hold(Waiting::NeedsReplacement(seen.server.clone()).into())
