@@ -72,8 +72,9 @@ use crate::stored::KeyRing;
 pub const LEAST_FREE_BYTES: u64 = 100 << 20;
 
 /// How long to wait for the server to unseal before submitting the shares again. A joining server takes about a second,
-/// or several on a busy machine.
-const GIVEN_LASTS: SignedDuration = SignedDuration::from_secs(10);
+/// but the leader's back-off for a server that was absent is up to 10.24 s. Shares that arrive just as the join completes
+/// deadlock the server in "waiting for raft retry join process to complete".
+const GIVEN_LASTS: SignedDuration = SignedDuration::from_secs(20);
 /// How long a server may stay uninitialised while the cluster is up. A server that can join does so within seconds.
 const JOIN_LASTS: SignedDuration = SignedDuration::from_secs(30);
 /// The interval between join requests. After a successful one, the server is about to be unsealed.

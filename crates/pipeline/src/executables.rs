@@ -65,8 +65,16 @@ pub(crate) fn changed<'a>(files: &'a Digests, directory: &Path) -> Vec<&'a Strin
     files.iter().filter(|(file, expected)| differs(file, expected)).map(|(file, _)| file).collect()
 }
 
-/// Returns whether a program is executable, in `directory` or on the `PATH`.
+/// Returns whether a program and the interpreter in its first line can be run.
 pub(crate) fn can_run(program: &str, directory: &Path) -> bool {
+    let line = first_line(&directory.join(program));
+    let mut words = line.strip_prefix("#!").unwrap_or_default().split_whitespace();
+    let interpreter =
+        words.find(|it| !it.ends_with("/env") && !it.starts_with('-') && !it.contains('='));
+    interpreter.into_iter().chain([program]).all(|it| is_executable(it, directory))
+}
+
+fn is_executable(program: &str, directory: &Path) -> bool {
     let path = if program.contains('/') {
         String::new()
     } else {
@@ -79,9 +87,15 @@ pub(crate) fn can_run(program: &str, directory: &Path) -> bool {
 
 /// Returns whether the first line of a script ends with CRLF, which neither the kernel nor a shell accepts.
 pub(crate) fn has_crlf(script: &Path) -> bool {
+    first_line(script).ends_with("\r\n")
+}
+
+fn first_line(script: &Path) -> String {
     let mut line = String::new();
-    let read = File::open(script).and_then(|file| BufReader::new(file).read_line(&mut line));
-    read.is_ok() && line.ends_with("\r\n")
+    File::open(script)
+        .and_then(|file| BufReader::new(file).read_line(&mut line))
+        .map(|_| line)
+        .unwrap_or_default()
 }
 
 /// Fails unless the files that servers run still have these digests.

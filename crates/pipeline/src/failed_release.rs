@@ -76,6 +76,14 @@ pub(crate) async fn decide(context: &DeliveryContext<'_>) -> Result<Vec<String>,
         else {
             continue;
         };
+        // A later release makes a promotion void, but the failure that it answered stays decided.
+        let mut since = history
+            .iter()
+            .rev()
+            .take_while(|it| !matches!(it.event, Event::VerificationFailed { .. }));
+        if since.any(|it| matches!(it.event, Event::Resumed { .. })) {
+            continue;
+        }
         let back = match (under_way(&history), env_state.last_good.clone()) {
             (Some((_, reason)), _) => {
                 Err(format!("the rollback failed too; it was started because: {reason}"))

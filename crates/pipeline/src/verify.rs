@@ -145,8 +145,9 @@ pub(crate) fn check_files(cluster: &Cluster<'_>) -> Result<(), Failure> {
         cluster.context.release.1.scripts.get(**it) == cluster.release.scripts.get(**it)
             && !checkout.join(it).exists()
     });
-    let missing =
-        programs.chain(scripts.copied()).map(|it| format!("{it} is missing or not executable"));
+    let missing = programs
+        .chain(scripts.copied())
+        .map(|it| format!("{it} or its interpreter is missing or not executable"));
     let unreadable =
         login_files(&checks).filter_map(|it| Some(read_private(it).err()?.to_string()));
     unreadable.chain(missing).next().map_or(Ok(()), |it| {

@@ -91,6 +91,12 @@ fn unjudged(Change { path, action, fields, irreversible, .. }: &Change) -> Optio
         Action::Update if !is_system && has(&["role", "roles"]) => {
             (RiskKind::Access, format!("may issue other credentials: {names}"))
         }
+        Action::Create if has(&["quotas"]) && is_system => {
+            (RiskKind::Downtime, "may reject requests".to_owned())
+        }
+        Action::Create if has(&["role", "roles"]) && !has(&["auth", "sys"]) => {
+            (RiskKind::Access, "issues credentials to anyone whose policy matches it".to_owned())
+        }
         Action::Create if !has(&["config"]) && !names.contains("audit_non_hmac") => return None,
         _ => (RiskKind::Safeguard, format!("changes {names}")),
     };
@@ -122,9 +128,14 @@ fn downtime(Impact { restart, servers: (before, _), .. }: Impact) -> Option<&'st
 /// Describes the rollback of the servers and of the settings.
 pub(super) fn rollback(class: &RollbackClass, plan: &Plan) -> String {
     let restarts = plan.impact.is_some_and(|it| it.restart == Restart::Full);
+    let mut changes = plan.settings.iter().flat_map(|it| &it.changes);
+    let adds_logins = changes.any(|it| it.action == Action::Create && it.path.contains("auth/"));
     match (class.is_safe(), losses(plan).next()) {
         (true, Some(_)) => "it does not bring back what is deleted or changed for good".to_owned(),
         (true, None) if restarts => "the whole cluster restarts again".to_owned(),
+        (true, None) if adds_logins => {
+            "it deletes the new roles and users, with their credentials".to_owned()
+        }
         _ => class.to_string(),
     }
 }

@@ -167,3 +167,18 @@ async fn a_missing_program_or_login_file_postpones_a_release_before_it_starts() 
         );
     }
 }
+
+#[tokio::test]
+async fn a_failed_rollback_that_an_operator_has_answered_causes_no_further_one() {
+    let fixture = protected().await;
+    fixture.release_policy("two").await;
+    fixture.approve().await;
+    fixture.release_policy("three").await;
+    fixture.clusters.0.borrow_mut().unhealthy = Some("production 2.7.2");
+    assert!(matches!(last_step(&fixture.approve().await), Next::Wait(Why::Frozen { .. })));
+    fixture.clusters.0.borrow_mut().unhealthy = None;
+    fixture.promote(fixture.head(), "production").await.unwrap();
+    fixture.calls();
+    assert!(needs_approval(&fixture.release_policy("four").await) && fixture.calls().is_empty());
+    assert!(fixture.approve().await.arrived);
+}
