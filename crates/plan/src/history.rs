@@ -41,6 +41,8 @@ pub struct Process {
     pub has_answered: bool,
     /// When it stopped responding to `sys/health`.
     pub silent_since: Option<Duration>,
+    /// When it stopped responding to `sys/leader` only.
+    pub locked_since: Option<Duration>,
     /// Its progress since it showed a symptom; `None` while it shows none.
     pub meter: Option<Meter>,
 }
@@ -96,7 +98,7 @@ impl History {
     pub fn after_remedy(mut self, remedy: &Remedy, uptime: Duration) -> Self {
         let server = &remedy.server;
         if let Some(process) = self.processes.get_mut(server) {
-            (process.silent_since, process.meter) = (None, None);
+            (process.silent_since, process.locked_since, process.meter) = (None, None, None);
             if !process.has_answered {
                 *self.failed_starts.entry(server.clone()).or_default() += 1;
             }
@@ -121,8 +123,9 @@ impl Process {
         let silent = seen.health.is_err();
         self.has_answered |= !silent;
         self.silent_since = silent.then(|| self.silent_since.unwrap_or(now));
+        self.locked_since = seen.holds_state_lock().then(|| self.locked_since.unwrap_or(now));
         self.meter = match (self.meter, usage) {
-            _ if !silent && !suspect => None,
+            _ if !silent && !suspect && self.locked_since.is_none() => None,
             (Some(meter), Some(usage)) => Some(meter.after(now, usage)),
             (None, Some(usage)) => Some(Meter::start(now, usage)),
             (meter, None) => meter,

@@ -54,6 +54,8 @@ pub enum Ailment {
     Failing(String),
     /// A running server does not answer at all.
     Silent(Duration),
+    /// A standby holds its state lock without progress, as after shares that arrived at the end of its join.
+    Locked(Duration),
     /// A quorum is unsealed, and there is no leader.
     Leaderless(Duration),
 }
@@ -68,6 +70,9 @@ impl fmt::Display for Ailment {
             Self::Silent(time) => {
                 write!(f, "it is running, but has not responded for {}", Short(*time))
             }
+            Self::Locked(time) => {
+                write!(f, "it is a standby, but has been blocked for {}", Short(*time))
+            }
             Self::Leaderless(time) => {
                 write!(f, "a quorum is unsealed, but there has been no leader for {}", Short(*time))
             }
@@ -81,6 +86,7 @@ pub fn remedy(seen: &Observed, history: &History, time_limit: u8) -> Option<Reme
     wedged(seen, history)
         .or_else(|| failing(seen, history))
         .or_else(|| silent(seen, history))
+        .or_else(|| locked(seen, history))
         .or_else(|| leaderless(seen, history, time_limit))
 }
 
@@ -148,6 +154,24 @@ fn silent(seen: &Observed, history: &History) -> Option<Remedy> {
             why: Ailment::Silent(lasted),
         })
     })
+}
+
+/// Returns the restart for a deadlocked standby. It may still vote, so the others must have quorum without it.
+fn locked(seen: &Observed, history: &History) -> Option<Remedy> {
+    let leader = seen
+        .leader()
+        .filter(|_| seen.can_serve(seen.unsealed().saturating_sub(1), seen.servers.len()))?;
+    history.processes.iter().filter(|(server, _)| *server != leader).find_map(
+        |(server, process)| {
+            let lasted = seen.uptime.saturating_sub(process.locked_since?);
+            (lasted >= STALLED_AFTER && !is_busy(server, seen, history, lasted)).then(|| Remedy {
+                server: server.clone(),
+                pid: process.pid,
+                signal: Signal::Kill,
+                why: Ailment::Locked(lasted),
+            })
+        },
+    )
 }
 
 /// Restarts the server that should lead: one that holds its state lock, or else the last winner of

@@ -216,3 +216,17 @@ fn a_failing_leader_hands_over_once_and_only_to_a_healthy_quorum() {
     short.servers.get_mut(&name(2)).unwrap().health.as_mut().unwrap().state = State::Sealed;
     assert_eq!(first_remedy(History::default(), short, |_| false, fails), None);
 }
+
+#[test]
+fn a_deadlocked_standby_is_killed_unless_quorum_needs_it() {
+    let mut seen = Observed { uptime: seconds(0), ..healthy() };
+    seen.servers.get_mut(&name(1)).unwrap().raft = None;
+    let history = History::default().after(&seen);
+    let killed = |seen: &Observed, uptime| {
+        let seen = Observed { uptime: seconds(uptime), ..seen.clone() };
+        remedy(&seen, &history.clone().after(&seen), 1).map(|it| it.server)
+    };
+    assert_eq!([59, 60].map(|it| killed(&seen, it)), [None, Some(name(1))]);
+    seen.servers.get_mut(&name(2)).unwrap().health.as_mut().unwrap().state = State::Sealed;
+    assert_eq!(killed(&seen, 60), None);
+}
