@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::Value;
 use vaultyard_api::object::VaultCluster;
 use vaultyard_delivery::protection::{Permit, Permitted, Protection};
-use vaultyard_delivery::release::settings_digest;
+use vaultyard_delivery::release::{is_same_image, settings_digest};
 use vaultyard_durable as durable;
 use vaultyard_manifest::Target;
 use vaultyard_model::Cluster;
@@ -120,10 +120,10 @@ impl Allowed {
 
     /// Refuses images whose digests differ from the release's. They may come from a mirror.
     pub fn images(&self, wanted: &Release) -> Result<(), Failure> {
-        let same = |one: &str, other: &str| one.rsplit('@').next() == other.rsplit('@').next();
         match self.release.as_ref().map(|it| &it.images) {
             Ok(Some(it))
-                if same(&it.vaultyard, &wanted.vaultyard) && same(&it.server, &wanted.server) =>
+                if is_same_image(&it.vaultyard, &wanted.vaultyard)
+                    && is_same_image(&it.server, &wanted.server) =>
             {
                 Ok(())
             }

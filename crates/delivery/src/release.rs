@@ -55,6 +55,12 @@ pub struct Images {
     pub server: String,
 }
 
+/// Returns whether two references have the same digest. One may name a mirror.
+#[must_use]
+pub fn is_same_image(one: &str, other: &str) -> bool {
+    one.rsplit('@').next() == other.rsplit('@').next()
+}
+
 /// The desired state of one environment.
 ///
 /// Settings can be much larger than the annotation that carries a release to a cluster on Kubernetes, so a release has
@@ -164,6 +170,12 @@ impl Release {
     pub fn images_of(&self, environment: &str) -> Option<&Images> {
         let is_local = self.environments.get(environment).is_some_and(|content| content.local);
         self.images.as_ref().filter(|_| !is_local)
+    }
+
+    /// Returns the approval policy that the release declares for an environment.
+    #[must_use]
+    pub fn policy_of(&self, environment: &str) -> Option<&Policy> {
+        self.environments.get(environment)?.policy.as_ref()
     }
 
     /// Returns the digest of an environment's settings, if it has any.

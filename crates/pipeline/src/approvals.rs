@@ -38,7 +38,7 @@ impl Folder {
         release: Option<&Release>,
     ) -> Result<Option<Policy>, Failure> {
         let before = state.accepted.as_ref().map(|it| self.release(it)).transpose()?;
-        let of = |release: &Release| release.environments.get(environment.as_str())?.policy.clone();
+        let of = |release: &Release| release.policy_of(environment.as_str()).cloned();
         Ok(state.reset_policy.clone().or_else(|| before.iter().chain(release).find_map(of)))
     }
 
@@ -50,7 +50,7 @@ impl Folder {
         state: &EnvironmentState,
         now: Timestamp,
     ) -> Result<(), Failure> {
-        let next = release.environments.get(environment.as_str()).and_then(|it| it.policy.as_ref());
+        let next = release.policy_of(environment.as_str());
         let next = next.filter(|_| state.accepted.as_ref() != Some(digest));
         match next.and_then(|policy| unattainable(policy, now)) {
             Some(obstacle) => {

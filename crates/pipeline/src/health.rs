@@ -9,6 +9,7 @@ use vaultyard_delivery::canonical::Digest;
 use vaultyard_delivery::difference::differences;
 use vaultyard_delivery::log::{EnvironmentState, Event, Step};
 use vaultyard_delivery::next_steps::Health;
+use vaultyard_delivery::release::is_same_image;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::failure::{Failure, Kind};
 
@@ -84,9 +85,8 @@ pub(crate) fn drift(
         let changed = differences(&spec(&wanted.text), &spec(&found.text));
         fields.extend(changed.into_iter().map(|it| format!("spec.{}", it.path)));
     }
-    // The images may come from a mirror.
     let differs = |found: &str, wanted: &Option<String>| {
-        wanted.as_ref().is_some_and(|wanted| wanted.rsplit('@').next() != found.rsplit('@').next())
+        wanted.as_ref().is_some_and(|wanted| !is_same_image(wanted, found))
     };
     let found = observation.images.as_ref();
     if found.is_some_and(|it| {

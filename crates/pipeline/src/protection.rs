@@ -25,12 +25,12 @@ pub(crate) async fn protect(
     environment: &ClusterName,
     digest: &Digest,
 ) -> Result<(), Failure> {
-    let folder = context.folder;
+    let (folder, state) = (context.folder, context.folder.state(environment)?);
     let protection = Protection {
         pipeline: context.pipeline.name.to_string(),
         permit: folder.permit(environment, digest, context.clock.now())?,
-        needs_approval: folder.policy(environment, &folder.state(environment)?, None)?.is_some(),
-        maintenance_until: folder.state(environment)?.maintenance_until,
+        needs_approval: folder.policy(environment, &state, None)?.is_some(),
+        maintenance_until: state.maintenance_until,
     };
     let cluster = context.cluster(environment, &folder.release(digest)?)?;
     cluster.admin.protect(&cluster.request.document.cluster, &protection).await
@@ -142,8 +142,13 @@ async fn record(
     environment: &ClusterName,
     event: Event,
 ) -> Result<(), Failure> {
+    let known = context.folder.history(environment)?.len();
     let note = async || {
         context.folder.synchronise().await?;
+        // The bucket may have stored the first attempt.
+        if context.folder.history(environment)?.iter().skip(known).any(|it| it.event == event) {
+            return Ok(());
+        }
         context.note(environment, &context.release.0, event.clone()).await
     };
     // A delivery on another machine may have written this entry first.

@@ -35,9 +35,11 @@ pub(crate) async fn rehearse(
         Ok(Ok(Ok(()))) => {
             let rollbacks = context.folder.state(&rehearsal.of)?.change.rollbacks;
             context.note(environment, digest, Event::Rehearsed { rollbacks }).await?;
-            context
-                .progress
-                .done(format!("{} was rehearsed in {environment}", name(context, digest)));
+            context.progress.done(format!(
+                "{} passed the rehearsal for {}",
+                name(context, digest),
+                rehearsal.of
+            ));
             return Ok(Ok(()));
         }
         Ok(Ok(Err(reason))) => reason,

@@ -158,6 +158,7 @@ pub async fn roll_back(
     Operator { name: by, reason }: Operator,
 ) -> Result<Vec<String>, Failure> {
     let (_lock, from) = (context.folder.lock("rollback")?, &context.release.0);
+    identity::require(context, environment).await?;
     let (history, env_state) =
         (context.folder.history(environment)?, context.folder.state(environment)?);
     if context.folder.running(environment)?.0 != *from {

@@ -5,6 +5,7 @@ mod emergencies;
 mod environments;
 mod fake;
 mod fixture;
+mod outages;
 mod reader;
 mod sequences;
 mod settings;

@@ -86,6 +86,19 @@ pub struct FieldChange {
     pub after: Option<Value>,
 }
 
+impl FieldChange {
+    /// Returns whether a duration or a count is known to be lowered. Zero stands for a default, which may be any value.
+    pub fn is_lowered(&self) -> bool {
+        self.amounts().is_some_and(|(before, after)| after <= before)
+    }
+
+    pub(crate) fn amounts(&self) -> Option<(u64, u64)> {
+        let amount =
+            |it: &Option<Value>| crate::compare::seconds(it.as_ref()?).filter(|it| *it > 0);
+        amount(&self.before).zip(amount(&self.after))
+    }
+}
+
 impl Summary {
     /// Returns the path of the first change that a confirmed summary does not have.
     pub(crate) fn first_beyond(&self, confirmed: &Self) -> Option<&str> {

@@ -44,6 +44,13 @@ fn no_server_is_stopped_in_another_namespace_without_its_keys_or_with_a_terminat
     cluster.wait_for("the claim is reported", |it| it.holds("VolumesIntact") == Some(false));
     let stopped = cluster.vaultyard(&["down"]);
     assert!(stopped.stderr.contains("is terminating"), "{stopped:#?}");
+
+    // The server returns empty. Waiting for it would only delay the restore.
+    let lost = cluster.up(&[]);
+    assert!(
+        lost.stderr.contains("no server has any data") && !lost.stderr.contains("not ready within"),
+        "{lost:#?}"
+    );
 }
 
 #[test]

@@ -123,7 +123,7 @@ fn sees_the_first_release(user: &User) {
     user.looks_at("release-first");
     approve(&user.home, &release);
     let _ = deliver(&user.home).done();
-    user.sees("/", "#attention", "Nothing needs attention");
+    user.sees("/", "#attention", "A newer version fixes");
     user.browser.wait_for("#environment-production", "2.7.1 Servers 3 of 3 available");
     user.looks_at("overview-healthy");
     user.sees("/access", "#principals", "group/billing");

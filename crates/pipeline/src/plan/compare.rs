@@ -60,7 +60,7 @@ impl Folder {
         let mut baseline = self.baseline(state, wanted, environment)?;
         let running = baseline.actual.as_ref();
         baseline.rules =
-            fields::rules(running, running.and_then(|it| fields::policy(it, environment)));
+            fields::rules(running, running.and_then(|it| it.policy_of(environment.as_str())));
         let mut plan = self.compare(baseline, &wanted.1, environment, Review::default())?;
         plan.changes.retain(|it| !it.path.starts_with("settings."));
         Ok(Scope::new(&plan, false))

@@ -11,10 +11,6 @@ use crate::signers::SIGNERS;
 
 pub(super) type Fields = Map<String, Value>;
 
-pub(super) fn policy<'a>(release: &'a Release, environment: &ClusterName) -> Option<&'a Policy> {
-    release.environments.get(environment.as_str())?.policy.as_ref()
-}
-
 /// Returns the rules that take effect when a release is accepted.
 pub(super) fn rules(release: Option<&Release>, policy: Option<&Policy>) -> Fields {
     let mut fields = Fields::new();

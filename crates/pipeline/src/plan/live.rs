@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use vaultyard_delivery::canonical::Digest;
-use vaultyard_delivery::release::{Images, Release};
+use vaultyard_delivery::release::{Images, Release, is_same_image};
 use vaultyard_durable as durable;
 use vaultyard_model::ClusterName;
 use vaultyard_runtime::document::Document;
@@ -51,7 +51,7 @@ pub(crate) async fn rollback(
     to: &Release,
     from: Release,
 ) -> Result<Plan, Failure> {
-    let rules = fields::rules(Some(to), fields::policy(to, environment));
+    let rules = fields::rules(Some(to), to.policy_of(environment.as_str()));
     let mut baseline =
         Baseline { running: Some(from.clone()), actual: Some(from), rules, ..Baseline::default() };
     context.cluster(environment, to)?.complete(&mut baseline, settings::ROLLBACK).await?;
@@ -120,7 +120,7 @@ impl Cluster<'_> {
             for (known, observed) in
                 [(&mut known.vaultyard, observed.vaultyard), (&mut known.server, observed.server)]
             {
-                if known.rsplit('@').next() != observed.rsplit('@').next() {
+                if !is_same_image(known, &observed) {
                     *known = observed;
                 }
             }

@@ -52,6 +52,7 @@ pub(super) fn of(plan: &Plan) -> Vec<Risk> {
     let mut risks = plan.review.risks.clone();
     risks.extend(losses(plan).map(|it| RiskKind::Data.risk(it)));
     risks.extend(plan.settings.iter().flat_map(|it| &it.changes).filter_map(unjudged));
+    risks.extend(plan.settings.iter().flat_map(|it| &it.changes).filter_map(longer_life));
     let access = plan.settings.iter().flat_map(|it| it.access.iter().chain(&it.token_gains));
     risks.extend(access.filter(|it| it.widens()).map(|it| RiskKind::Access.risk(it.to_string())));
     risks.extend(
@@ -101,6 +102,14 @@ fn unjudged(Change { path, action, fields, irreversible, .. }: &Change) -> Optio
         _ => (RiskKind::Safeguard, format!("changes {names}")),
     };
     Some(kind.risk(format!("{path} {effect}")))
+}
+
+fn longer_life(Change { path, action, fields, .. }: &Change) -> Option<Risk> {
+    let raised = fields.iter().filter(|it| it.name.ends_with("ttl") && !it.is_lowered());
+    let names = Vec::from_iter(raised.map(|it| it.name.as_str())).join(", ");
+    (*action == Action::Update && !names.is_empty()).then(|| {
+        RiskKind::Access.risk(format!("{path} may issue credentials that last longer: {names}"))
+    })
 }
 
 fn losses(plan: &Plan) -> impl Iterator<Item = String> {

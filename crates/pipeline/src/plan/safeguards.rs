@@ -7,7 +7,7 @@ use vaultyard_delivery::difference::{Difference, inline};
 use vaultyard_model::duration::parse_with_days;
 
 /// The paths below which the fields are safeguards.
-const SAFEGUARDS: [&str; 19] = [
+const SAFEGUARDS: [&str; 27] = [
     "approvals.",
     "signers",
     "verification",
@@ -27,6 +27,14 @@ const SAFEGUARDS: [&str; 19] = [
     "spec.servers.environment",
     "spec.kubernetes.egress",
     "spec.keys",
+    "spec.seal",
+    "spec.certificates",
+    "spec.dns",
+    "spec.servers.plugins",
+    "spec.servers.binary",
+    "spec.servers.serviceAccount",
+    "spec.servers.extra",
+    "spec.monitoring",
 ];
 
 /// Describes the changes that may weaken a safeguard.
@@ -93,8 +101,12 @@ fn describe(Difference { path, before, after }: &Difference) -> Vec<String> {
             ["true", "manual", "enforce", "fail"].contains(&text(before).as_str())
         }
         "withoutRehearsal" => before.is_none(),
-        "log_level" | "overlay" | "renamedFrom" | "replacesCluster" | "timeLimit" | "context"
-        | "namespace" => false,
+        "log_level" => false,
+        "overlay" | "renamedFrom" | "replacesCluster" | "timeLimit" | "context" | "namespace"
+            if path.starts_with("pipeline.environments.") =>
+        {
+            false
+        }
         // The defaults of a cluster's document are strict.
         _ => before.is_some() || path.starts_with("spec.") && text(after) != "{}",
     };

@@ -101,7 +101,8 @@ pub(crate) async fn refresh(
 fn holds(saved: &Plan, fresh: &Plan, is_signed: bool) -> bool {
     if !fresh.has_live_settings() {
         // An outage must not cost an approval. The settings are compared again before they are applied.
-        fresh.scope.cluster.beyond(&saved.scope.cluster).next().is_none()
+        let has_appeared = saved.scope.is_new_cluster && fresh.steps.is_some();
+        !has_appeared && fresh.scope.cluster.beyond(&saved.scope.cluster).next().is_none()
     } else if is_signed {
         fresh.scope.beyond(&saved.scope).is_none()
             && fresh.scope.is_new_cluster == saved.scope.is_new_cluster

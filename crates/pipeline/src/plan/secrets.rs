@@ -3,6 +3,7 @@
 
 use serde_json::{Value, json};
 use vaultyard_runtime::redact::{REDACTED, Redactor, names_a_secret};
+use vaultyard_settings::FieldChange;
 
 use super::Plan;
 
@@ -24,6 +25,17 @@ pub(super) fn redact(plan: &mut Plan, documents: [&Value; 2]) {
     for change in &mut plan.changes {
         for value in change.before.iter_mut().chain(&mut change.after) {
             for_each_text(&change.path, value, &mut |path, text| *text = redacted(path, text));
+        }
+    }
+    let fields =
+        plan.settings.iter_mut().flat_map(|it| &mut it.changes).flat_map(|it| &mut it.fields);
+    for FieldChange { name, before, after } in fields {
+        for value in before.iter_mut().chain(after) {
+            for_each_text(name, value, &mut |path, text| {
+                if names_a_secret(path) && !text.contains("$(") {
+                    REDACTED.clone_into(text);
+                }
+            });
         }
     }
     let remove = |text: &mut String| {

@@ -49,18 +49,18 @@ async fn a_deployed_release_keeps_the_plan_that_it_had() {
         let plan =
             state.plan(&release.digest, &state.environments[1], NOW.parse().unwrap()).unwrap();
         (
-            plan.changes
-                .iter()
-                .map(|it| it.path.clone())
-                .filter(|it| it.starts_with("spec."))
-                .collect::<String>(),
+            Vec::from_iter(plan.changes.iter().map(|it| it.path.as_str())).join(" "),
             plan.impact.map(|it| it.restart),
         )
     });
     let expected = [
         ("spec.snapshots.retain", Some(Restart::Full)),
         ("spec.servers.version", Some(Restart::Rolling)),
-        ("spec.servers.version", None),
+        (
+            "metadata.name pipeline.base pipeline.environments.acceptance.name pipeline.environments.production.after \
+             pipeline.environments.production.name spec.servers.version",
+            None,
+        ),
     ];
     assert_eq!(Vec::from_iter(plans), expected.map(|(path, restart)| (path.to_owned(), restart)));
 }

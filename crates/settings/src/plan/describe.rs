@@ -104,8 +104,6 @@ fn describe(state: &State<'_>, step: &Step, dependents: &Dependents<'_>) -> Chan
     for name in payload.lost.iter().filter(|it| is_secret_field(it)) {
         change.consequences.push(format!("{name} is lost, because the server neither keeps nor returns it; declare it as $(secret NAME)"));
     }
-    let limits_versions =
-        |it: &FieldChange| ["max_versions", "delete_version_after"].contains(&it.name.as_str());
     if step.operation == StepKind::Update && change.fields.iter().any(limits_versions) {
         change
             .irreversible
@@ -118,6 +116,11 @@ fn describe(state: &State<'_>, step: &Step, dependents: &Dependents<'_>) -> Chan
         change.irreversible.get_or_insert(format!("overwrites {overwritten}"));
     }
     change
+}
+
+fn limits_versions(field: &FieldChange) -> bool {
+    ["max_versions", "delete_version_after"].contains(&field.name.as_str())
+        && field.amounts().is_none_or(|(before, after)| after < before)
 }
 
 fn note(state: &State<'_>, step: &Step) -> Option<&'static str> {

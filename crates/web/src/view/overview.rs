@@ -18,6 +18,7 @@ struct Overview {
     attention: Vec<Notice>,
     /// Whether nothing is known to be wrong only because some data is missing.
     is_incomplete: bool,
+    is_vulnerable: bool,
     newest: Option<(Link, Age)>,
     first_release: Prose,
     columns: Vec<Vec<Card>>,
@@ -59,6 +60,7 @@ pub(super) fn page(context: &Context<'_>, state: &PipelineState) -> askama::Resu
         attention: attention::for_pipeline(context, state, &stages),
         is_incomplete: state.environments.iter().any(is_missing)
             || context.pipeline_problem().is_some(),
+        is_vulnerable: columns.values().flatten().any(|it| it.is_vulnerable),
         newest,
         first_release: context.advice("Run `vaultyard deliver` to create the first one.", None),
         columns: columns.into_values().collect(),
@@ -76,7 +78,10 @@ fn card(
     let status = context.sample(name).and_then(|it| it.status.as_ref());
     let servers = status.map_or(&[][..], |it| &it.servers);
     let mut versions = BTreeSet::from_iter(servers.iter().filter_map(|it| it.version.clone()));
-    if let (true, Some(expected)) = (versions.is_empty(), &record.expectation) {
+    // A rehearsal that does not run has no version.
+    if let (true, Some(expected)) =
+        (versions.is_empty() && !context.is_rehearsal(name), &record.expectation)
+    {
         versions.insert(format!("{} (declared)", expected.cluster().servers.version));
     }
     let available = servers

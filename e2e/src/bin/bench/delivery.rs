@@ -28,7 +28,8 @@ const DELIVER: &str = "export VAULTYARD_AUTHOR=ann@example.com
 /// The baseline: the essential commands, without release, plan, log or checks. Their directory has no document.
 const BY_HAND: &str = "cd state; export VAULTYARD_DELIVERY=1
     mkdir -m 700 copy; ln -s $PWD/binaries copy/binaries
-    vaultyard --state copy environment copy $PWD/production
+    sed 's/replicas: 1/replicas: 3/; s/2.7.2/2.7.1/' ../vaultyard.yaml > copy.yaml
+    vaultyard --state production snapshot take; vaultyard --state copy up --detach -f copy.yaml
     for it in acceptance copy production; do vaultyard --state $it upgrade --to 2.7.2 --yes; done
     vaultyard --state copy destroy --yes vault";
 const ENTRIES: u64 = 10_000;
@@ -54,7 +55,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     ];
     let note = "Medians and maxima of three alternating runs, each with new clusters: one server in acceptance, and \
         three in production and in its copy. Production receives 200 requests per second. `deliver`, `approve` and \
-        `deliver` are compared with a baseline of the essential commands: one copy, three upgrades and one destroy. \
+        `deliver` are compared with a baseline of the essential commands: a snapshot, a new cluster, three upgrades and one destroy. \
         The log entries are as long as signed ones; the last signature, which covers all entries, is verified.";
     Report { against: "baseline", rows, notes: vec![note.to_owned()] }
 }

@@ -31,7 +31,7 @@ pub(crate) fn run(effort: Effort) -> Report {
     let (browser, began) = (Browser::start(), Instant::now());
     let console = Console::start(home.vaultyard(), &[]);
     browser.open(&console.link());
-    browser.wait_for("#attention", "Nothing needs attention");
+    browser.wait_for("#attention", "A newer version fixes");
     let loaded = began.elapsed().as_secs_f64();
     let renders = || -> Samples {
         let render = |_| {
