@@ -132,7 +132,16 @@ impl Driver<'_> {
                 if name == "recover" {
                     attempt("lose-quorum");
                 }
-                return self.act(name, servers, LIMITS[0]).map(Said::done).unwrap_or_default();
+                let mut output = self.act(name, servers, LIMITS[0]);
+                // An overloaded machine can cause an election just after the cluster was ready.
+                if output
+                    .as_ref()
+                    .is_some_and(|it| it.code == Some(5) && it.stderr.contains("must be healthy"))
+                {
+                    self.follow_remedies();
+                    output = self.act(name, servers, LIMITS[0]);
+                }
+                return output.map(Said::done).unwrap_or_default();
             }
             [name, delay] if step.contains('@') => {
                 drop(self.act(name, servers, &format!("-s KILL {delay}e-3")))

@@ -21,7 +21,6 @@ use vaultyard_target_kubernetes::kind::POD;
 
 use super::Kubernetes;
 use super::connect::ClusterHandle;
-use super::destroy::delete_any;
 use crate::repair::ServerAdmin;
 use crate::{ClusterAdmin, Guarded, Result};
 
@@ -31,6 +30,9 @@ const CLAIM_TIMEOUT: Duration = Duration::from_secs(10);
 const TERMINATION_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long a pod on a working node usually takes to terminate.
 const HINT_DELAY: Duration = Duration::from_secs(10);
+/// How long a new pod may take to get a node. If its claim is replaced while the scheduler binds it, the scheduler holds
+/// its zone for ten minutes.
+const SCHEDULING_TIMEOUT: Duration = Duration::from_secs(20);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[async_trait(?Send)]
@@ -147,25 +149,50 @@ impl ClusterHandle {
     }
 
     async fn delete_volume(&self, server: &str, progress: &Progress) -> Result<()> {
-        delete_any(&self.api, &volumes::claim(&self.names, server)).await?;
-        self.delete_pod(server, progress).await?;
+        let (claim, deadline) =
+            (volumes::claim(&self.names, server), Instant::now() + SCHEDULING_TIMEOUT);
+        let (stored, pod) = loop {
+            let (stored, pod) =
+                (self.api.get(&claim).await.map_err(failed)?, self.pod(server).await?);
+            if pod["spec"]["nodeName"].is_string() || Instant::now() >= deadline {
+                break (stored.unwrap_or_default(), pod);
+            }
+            progress.waiting(format!("checking whether {server} is being scheduled"));
+            sleep(POLL_INTERVAL).await;
+        };
+        if let Some(uid) = stored["metadata"]["uid"].as_str() {
+            self.api.delete(&claim, uid).await.map_err(failed)?;
+        }
+        self.terminate(server, &pod, progress).await?;
         progress.done(format!("deleted the volume of {server}"));
         Ok(())
     }
 
+    async fn pod(&self, server: &str) -> Result<serde_json::Value> {
+        let pod = Reference::within(POD, self.names.namespace(), server);
+        self.api.get(&pod).await.map_err(failed).map(Option::unwrap_or_default)
+    }
+
+    async fn delete_pod(&self, server: &str, progress: &Progress) -> Result<()> {
+        self.terminate(server, &self.pod(server).await?, progress).await
+    }
+
     /// Deletes a pod, and waits until its node has confirmed that it stopped, or the node was removed. Until then, a
     /// server on a node that is only cut off could still reach the others.
-    async fn delete_pod(&self, server: &str, progress: &Progress) -> Result<()> {
+    async fn terminate(
+        &self,
+        server: &str,
+        old: &serde_json::Value,
+        progress: &Progress,
+    ) -> Result<()> {
         let pod = Reference::within(POD, self.names.namespace(), server);
-        let read = async || self.api.get(&pod).await.map_err(failed).map(Option::unwrap_or_default);
-        let old = read().await?;
         let Some(uid) = old["metadata"]["uid"].as_str() else { return Ok(()) };
         self.api.delete(&pod, uid).await.map_err(failed)?;
         let node = old["spec"]["nodeName"].as_str().unwrap_or_default();
         let hint = lost_node_hint(node);
         let deadline = Instant::now() + TERMINATION_TIMEOUT;
         let mut hint_at = Some(Instant::now() + HINT_DELAY);
-        while read().await?["metadata"]["uid"] == uid {
+        while self.pod(server).await?["metadata"]["uid"] == uid {
             if Instant::now() >= deadline {
                 let what =
                     format!("the pod {server} has not terminated within {TERMINATION_TIMEOUT:?}");
