@@ -39,13 +39,8 @@ pub async fn plan_rollback(
 ) -> Result<RollbackPlan, Failure> {
     identity::require(context, environment).await?;
     let history = context.folder.history(environment)?;
-    let to = rollback_target(
-        context,
-        environment,
-        (&history, &EnvironmentState::after(&history)),
-        to,
-        may_restore,
-    )?;
+    let to =
+        rollback_target(context, environment, (&history, &EnvironmentState::after(&history)), to)?;
     match failed_release::barred(context, environment, &history, &to)? {
         Some(RollbackClass::Restore { .. }) if may_restore => {}
         Some(class) => {
@@ -79,12 +74,9 @@ fn rollback_target(
     environment: &ClusterName,
     (history, state): (&[Entry], &EnvironmentState),
     named: Option<Digest>,
-    may_restore: bool,
 ) -> Result<Digest, Failure> {
-    // An interrupted rollback is repeated and goes no further back. So is one that failed for lack of a restore.
-    let begun = failed_release::under_way(history)
-        .map(|(to, _)| to)
-        .filter(|_| state.interrupted.is_some() || may_restore);
+    // A rollback that was interrupted or has failed is repeated, and goes no further back.
+    let begun = failed_release::under_way(history).map(|(to, _)| to);
     let to = named.or_else(|| begun.or(state.last_good.as_ref()).cloned());
     let to = to.ok_or_else(|| PipelineError::NothingBefore(environment.clone()).bad_input())?;
     // What was verified in a cluster that the environment has left does not count.
@@ -207,6 +199,6 @@ pub async fn roll_back(
     );
     deployed
         .map_err(|it| Failure::text(it.kind(), it.after_changes().in_full()).hint(hint))?
-        .map_err(|why| PipelineError::Command(why).failed())?;
+        .map_err(|why| PipelineError::Command(why).failed().hint("run the command again to repeat this rollback, or add the name of an earlier release"))?;
     crate::remains::describe(context, environment, &context.folder.state(environment)?)
 }

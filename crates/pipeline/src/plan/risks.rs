@@ -68,9 +68,8 @@ pub(super) fn of(plan: &Plan) -> Vec<Risk> {
 fn unjudged(Change { path, action, fields, irreversible, .. }: &Change) -> Option<Risk> {
     let is_system = path.split('/').any(|it| it == "sys");
     let has = |parts: &[&str]| path.split('/').any(|it| parts.contains(&it));
-    let is_harmless = |name: &&str| {
-        name.ends_with("ttl") || name.starts_with("member_") || HARMLESS.contains(name)
-    };
+    let is_harmless =
+        |name: &&str| is_lifetime(name) || name.starts_with("member_") || HARMLESS.contains(name);
     let names =
         Vec::from_iter(fields.iter().map(|it| it.name.as_str()).filter(|it| !is_harmless(it)))
             .join(", ");
@@ -104,8 +103,12 @@ fn unjudged(Change { path, action, fields, irreversible, .. }: &Change) -> Optio
     Some(kind.risk(format!("{path} {effect}")))
 }
 
+fn is_lifetime(field: &str) -> bool {
+    field.ends_with("ttl") || field == "token_period"
+}
+
 fn longer_life(Change { path, action, fields, .. }: &Change) -> Option<Risk> {
-    let raised = fields.iter().filter(|it| it.name.ends_with("ttl") && !it.is_lowered());
+    let raised = fields.iter().filter(|it| is_lifetime(&it.name) && !it.is_lowered());
     let names = Vec::from_iter(raised.map(|it| it.name.as_str())).join(", ");
     (*action == Action::Update && !names.is_empty()).then(|| {
         RiskKind::Access.risk(format!("{path} may issue credentials that last longer: {names}"))

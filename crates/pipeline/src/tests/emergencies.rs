@@ -182,3 +182,17 @@ async fn a_failed_rollback_that_an_operator_has_answered_causes_no_further_one()
     assert!(needs_approval(&fixture.release_policy("four").await) && fixture.calls().is_empty());
     assert!(fixture.approve().await.arrived);
 }
+
+#[tokio::test]
+async fn a_failed_rollback_is_repeated_and_goes_no_further_back() {
+    let fixture = protected().await;
+    for policy in ["two", "three"] {
+        fixture.release_policy(policy).await;
+        fixture.approve().await;
+    }
+    fixture.clusters.0.borrow_mut().unhealthy = Some("production 2.7.2");
+    fixture.roll_back(false).await.unwrap_err();
+    fixture.clusters.0.borrow_mut().unhealthy = None;
+    fixture.roll_back(false).await.unwrap();
+    assert_eq!(fixture.calls().last().unwrap(), "production: roll back settings [two]");
+}

@@ -168,11 +168,16 @@ async fn the_risks_include_access_that_no_role_s_policies_show() {
     fixture.commit_settings(&spec("kv/ci/*", "{token_ttl: 1h}"));
     fixture.deliver().await;
     for (path, role, risks) in [
-        ("kv/ci/a", "{token_ttl: 2h}", ""),
+        ("kv/ci/a", "{token_ttl: 30m}", ""),
+        (
+            "kv/ci/a",
+            "{token_ttl: 2h}",
+            "auth/approle/role/app may issue credentials that last longer: token_ttl",
+        ),
         ("kv/*", "{token_ttl: 1h}", "any token with the policy ci gains read on kv/*"),
         (
             "kv/ci/*",
-            "{bind_secret_id: false}",
+            "{bind_secret_id: false, token_ttl: 1h}",
             "auth/approle/role/app may admit other clients: bind_secret_id",
         ),
     ] {

@@ -51,7 +51,9 @@ const OPERATIONS: &str = "sys/remount sys/raw sys/seal sys/unseal sys/init sys/s
     auth/token/create* auth/token/revoke*";
 /// Actions below a mount of any type.
 const ACTIONS: &str = "rotate-root config/rotate-root rotate-role tidy login role/+/secret-id \
-    role/+/custom-secret-id keys/+/rotate keys/+/trim oidc/key/+/rotate reset/+ issue/+ sign/+";
+    role/+/custom-secret-id keys/+/rotate keys/+/trim oidc/key/+/rotate reset/+ issue/+ sign/+ revoke* delete/+ destroy/+ \
+    undelete/+ role/+/secret-id-accessor restore reload/+ keys/rotate/+ keys/trim/+ keys/deregister/+ entity/merge \
+    entity/batch-delete mfa/method/totp/admin-* roleset/+/rotate* static-account/+/rotate* library/+/check-* creds/+";
 /// Paths of a PKI engine that create or replace issuers and keys.
 const PKI: &str = "root intermediate issuer issuers key keys config/ca";
 
@@ -141,7 +143,13 @@ fn below_mount(kind: Kind, mount: Mount<'_>) -> Option<(&'static str, &'static s
             "use a name without `/`, other than `default`",
         )),
         // The path of a KV secret can have any name.
-        Kind::Path if mount.kv_version().is_some() => None,
+        Kind::Path
+            if mount
+                .kv_version()
+                .is_some_and(|it| it == 1 || any_covers("data metadata", rest)) =>
+        {
+            None
+        }
         Kind::Path if generates || (is_pki == Some(true) && any_covers(PKI, rest)) => Some((
             "writing it creates or changes a certificate authority",
             "use the mount's `issuers`, or its `once` for an import",

@@ -109,6 +109,11 @@ fn describe(state: &State<'_>, step: &Step, dependents: &Dependents<'_>) -> Chan
             .irreversible
             .get_or_insert("deletes any versions of secrets beyond the new limit".to_owned());
     }
+    if payload.is_write_only {
+        change.irreversible.get_or_insert(
+            "may be an action, because the server can neither read nor delete it".to_owned(),
+        );
+    }
     let overwritten =
         change.fields.iter().filter(|it| it.before.as_ref().is_some_and(|it| it == SENSITIVE));
     let overwritten = Vec::from_iter(overwritten.map(|it| it.name.as_str())).join(", ");

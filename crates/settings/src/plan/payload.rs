@@ -25,6 +25,12 @@ impl State<'_> {
             if step.operation == StepKind::Update || step.source.is_some() {
                 step.payload = self.payload(step, schemas);
             }
+            step.payload.is_write_only = step.item.kind == Kind::Path
+                && step.class == Class::Plain
+                && step.operation == StepKind::Create
+                && schemas
+                    .endpoint(&step.item, &self.live.mounts)
+                    .is_some_and(|it| !it.is_readable && !it.is_deletable);
             let is_permanent = |it: &String| {
                 ["password", "role_id"].contains(&it.as_str())
                     && step.class != Class::Data

@@ -72,4 +72,6 @@ pub(crate) struct Payload {
     pub(crate) resent: BTreeSet<String>,
     /// The undeclared fields that the write loses.
     pub(crate) lost: BTreeSet<String>,
+    /// Whether the server can neither read nor delete the path, which is then probably an action.
+    pub(crate) is_write_only: bool,
 }

@@ -59,16 +59,17 @@ fn actions() -> impl Strategy<Value = Vec<Action>> {
         Deliver { outage: Some("production: apply") },
     ];
     let others = prop::collection::vec((0..7_usize, prop::sample::select(others.to_vec())), 1..5);
-    let round = (commit, others).prop_map(|(commit, others)| {
+    // A change between the last approval and the delivery matters most, and a random position rarely hits that.
+    let late = prop::sample::subsequence(vec![Restore, AddRole], 0..=1);
+    let round = (commit, others, late).prop_map(|(commit, others, late)| {
         let deliver = Deliver { outage: None };
-        let mut round = vec![
-            Maintenance { ends: true },
-            commit,
-            deliver,
-            Approve("bob"),
-            Approve("cy"),
-            deliver,
-        ];
+        let approvals = [Approve("bob"), Approve("cy")];
+        let mut round =
+            [&[Maintenance { ends: true }, commit, deliver][..], &approvals, &late, &[deliver]]
+                .concat();
+        if !late.is_empty() {
+            round.extend(approvals.into_iter().chain([deliver]));
+        }
         others.into_iter().for_each(|(at, action)| round.insert(at, action));
         round
     });

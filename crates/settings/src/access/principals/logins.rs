@@ -105,7 +105,14 @@ fn listed(object: &Object) -> Names {
 
 fn token_role_policies(role: &Object, namespace: &str, policies: &Policies<'_>) -> Names {
     let mut names = with_default(role, role.names("allowed_policies"));
-    for glob in role.names("allowed_policies_glob") {
+    let mut allowed = role.names("allowed_policies_glob");
+    // With only disallowed policies, a client can request any others (`token_store.go`).
+    let has = |list: &str| {
+        !role.names(list).is_empty() || !role.names(&format!("{list}_glob")).is_empty()
+    };
+    allowed
+        .extend((has("disallowed_policies") && !has("allowed_policies")).then(|| "*".to_owned()));
+    for glob in allowed {
         let matching = policies
             .ids()
             .filter(|(at, name)| *at == namespace && *name != ROOT && matches_glob(&glob, name));
