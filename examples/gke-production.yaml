@@ -47,6 +47,7 @@ spec:
     provider:
       googleCloudDns: {project: my-project}
   certificates:
+    backup: true
     public:
       acme: {email: platform@example.com, challenge: dns-01}
   ingress:

@@ -1611,6 +1611,20 @@ spec:
                               Default: the regional endpoint.
                             type: string
                             pattern: ^https?://[^/]+/?$
+                          credentialsFile:
+                            description: |-
+                              A file with `aws_access_key_id` and `aws_secret_access_key`, as in `~/.aws/credentials`. Pods read the entry with the file's name in `spec.keys.filesSecret`.
+
+                              Default: the cloud identity, or the AWS environment variables.
+                            type: string
+                            pattern: ^/
+                          caBundle:
+                            description: |-
+                              The CA certificates (PEM) of a custom endpoint.
+
+                              Default: the system's CAs.
+                            type: string
+                            pattern: -----BEGIN CERTIFICATE-----
                       azureBlob:
                         description: >-
                           An Azure Blob Storage container. It uses the platform's credentials, as Azure
@@ -1763,6 +1777,20 @@ spec:
                               Default: the regional endpoint.
                             type: string
                             pattern: ^https?://[^/]+/?$
+                          credentialsFile:
+                            description: |-
+                              A file with `aws_access_key_id` and `aws_secret_access_key`, as in `~/.aws/credentials`. Pods read the entry with the file's name in `spec.keys.filesSecret`.
+
+                              Default: the cloud identity, or the AWS environment variables.
+                            type: string
+                            pattern: ^/
+                          caBundle:
+                            description: |-
+                              The CA certificates (PEM) of a custom endpoint.
+
+                              Default: the system's CAs.
+                            type: string
+                            pattern: -----BEGIN CERTIFICATE-----
                       azureBlob:
                         description: >-
                           An Azure Blob Storage container. It uses the platform's credentials, as Azure
@@ -2121,6 +2149,12 @@ spec:
                       Default: the system's CAs.
                     type: string
                     pattern: -----BEGIN CERTIFICATE-----
+                  backup:
+                    description: |-
+                      Whether to back up the private CA in `spec.keys.store`, encrypted with `spec.keys.encryption`, for `vaultyard certificates restore-ca`. It has no effect on one machine, where the CA is in the state directory.
+
+                      Default: false.
+                    type: boolean
               dns:
                 description: DNS names of the cluster.
                 type: object

@@ -48,6 +48,7 @@ cargo xtask cluster COMMAND
   node-exec NODE -- COMMAND   run COMMAND on a node
   stop PART | start PART      stop or start a component, such as apiserver or kubelet:node-a
   cut NODE | join NODE        disconnect a node from the network, or reconnect it
+  dns-ttl SECONDS             set the TTL of cluster DNS (5 in a new cluster)
   policies on | off           enable or disable NetworkPolicy enforcement (off in a new cluster)
   second up | down            start or remove a second, independent cluster with one node; up replaces
                               an earlier one and prints the path of a kubeconfig with the contexts
@@ -83,6 +84,11 @@ pub(crate) fn run(words: &[&str]) -> Result<(), String> {
         }
         ["stop", part] => faults::stop(&layout, &running()?, part),
         ["start", part] => faults::start(&layout, &running()?, part),
+        ["dns-ttl", seconds] => {
+            services::configure_dns(&layout, seconds)?;
+            faults::stop(&layout, &running()?, "coredns")?;
+            faults::start(&layout, &running()?, "coredns")
+        }
         ["cut", node] => running().and_then(|_| faults::cut(node)),
         ["join", node] => running().and_then(|_| faults::join(node)),
         ["policies", "on"] => running().and_then(|_| policies::enforce(&layout)),

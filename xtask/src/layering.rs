@@ -18,6 +18,7 @@ struct Layer {
 
 const MODEL: &str = "vaultyard-model";
 const DURABLE: &str = "vaultyard-durable";
+const HTTP: &str = "vaultyard-http";
 const TESTKIT: &str = "vaultyard-testkit";
 const EMULATORS: &str = "vaultyard-emulators";
 /// Test-only packages.
@@ -84,19 +85,20 @@ const LAYERS: &[Layer] = &[
         never: &["kube*", "google-cloud-*", "hickory-*"] },
     Layer { package: "vaultyard-snapshots", ours: &[DURABLE, MODEL, "vaultyard-keys"],
         never: &["kube*", "google-cloud-*", "hickory-*"] },
-    Layer { package: "vaultyard-certificates", ours: &[DURABLE, MODEL], never: &["kube*", "hickory-*"] },
-    Layer { package: "vaultyard-audit", ours: &[DURABLE, MODEL, "vaultyard-certificates", "vaultyard-plan"],
+    Layer { package: "vaultyard-certificates", ours: &[DURABLE, HTTP, MODEL], never: &["kube*", "hickory-*"] },
+    Layer { package: "vaultyard-audit", ours: &[DURABLE, HTTP, MODEL, "vaultyard-certificates", "vaultyard-plan"],
         never: &["kube*", "hickory-*"] },
-    Layer { package: "vaultyard-registry", ours: &[DURABLE, MODEL], never: &["kube*", "hickory-*"] },
-    Layer { package: "vaultyard-images", ours: &[DURABLE, MODEL, "vaultyard-registry"],
+    Layer { package: "vaultyard-registry", ours: &[DURABLE, HTTP, MODEL], never: &["kube*", "hickory-*"] },
+    Layer { package: "vaultyard-images", ours: &[DURABLE, HTTP, MODEL, "vaultyard-registry"],
         never: &["kube*", "hickory-*"] },
-    Layer { package: "vaultyard-dns", ours: &[MODEL], never: &["kube*"] },
+    Layer { package: "vaultyard-dns", ours: &[HTTP, MODEL], never: &["kube*"] },
     Layer { package: "vaultyard-proxy", ours: &[MODEL], never: &["kube*", "hickory-*"] },
-    Layer { package: "vaultyard-aws", ours: &[MODEL],
+    Layer { package: HTTP, ours: &[MODEL], never: &["kube*", "hickory-*", "google-cloud-*"] },
+    Layer { package: "vaultyard-aws", ours: &[HTTP, MODEL],
         never: &["kube*", "hickory-*", "google-cloud-*", "aws-sdk-*"] },
-    Layer { package: "vaultyard-azure", ours: &[MODEL],
+    Layer { package: "vaultyard-azure", ours: &[HTTP, MODEL],
         never: &["kube*", "hickory-*", "google-cloud-*", "azure_*"] },
-    Layer { package: "vaultyard-google", ours: &[MODEL],
+    Layer { package: "vaultyard-google", ours: &[HTTP, MODEL],
         never: &["kube*", "hickory-*", "tonic", "google-cloud-kms*", "google-cloud-storage"] },
     Layer { package: "vaultyard-target-kubernetes", ours: &[DURABLE, MODEL, "vaultyard-render"],
         never: &["hickory-*", "google-cloud-*"] },

@@ -10,6 +10,7 @@ pub(crate) mod debian_root;
 pub(crate) mod definitions;
 pub(crate) mod external_dns;
 pub(crate) mod external_secrets;
+pub(crate) mod flux;
 pub(crate) mod helm;
 mod nginx;
 pub(crate) mod opentofu;

@@ -46,6 +46,8 @@ pub(crate) fn install(name: &str) -> Result<(), String> {
         "external-dns" => parts::external_dns::fetch(),
         "external-secrets" => parts::external_secrets::fetch(),
         "fake-gcs-server" => clouds::fake_gcs_server(),
+        "flux" => parts::flux::build(),
+        "seaweedfs" => conda().and_then(|()| clouds::seaweedfs()),
         "helm" => parts::helm::fetch(),
         "moto" => clouds::moto(),
         "mount" => require(can_mount(), "cannot mount a tmpfs: run as root, with CAP_SYS_ADMIN"),

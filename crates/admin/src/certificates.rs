@@ -7,13 +7,14 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use vaultyard_api::ListedCertificate;
 use vaultyard_certificates::Certificate;
-use vaultyard_runtime::failure::failed;
+use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
 
 use crate::Result;
 
 pub use self::renewal::renew;
 pub use self::rotation::Goal;
+pub use crate::kubernetes::restore_ca::CaRestorePlan;
 
 /// The certificates of a cluster.
 #[async_trait(?Send)]
@@ -26,6 +27,24 @@ pub trait CertificateAdmin {
 
     /// Advances a rotation of the private CA. Returns the location of the roots if clients have yet to receive them.
     async fn rotate_ca(&self, goal: Goal, progress: &Progress) -> Result<Option<String>>;
+
+    /// Describes the restore of the CA from its backup or, with `new`, the replacement of a lost one.
+    async fn plan_ca_restore(&self, _new: bool) -> Result<CaRestorePlan> {
+        Err(only_on_kubernetes())
+    }
+
+    /// Installs the CA, and restarts the pods that trust another.
+    async fn restore_ca(&self, _: &CaRestorePlan, _: &Progress) -> Result<()> {
+        Err(only_on_kubernetes())
+    }
+}
+
+fn only_on_kubernetes() -> Failure {
+    Failure::text(
+        Kind::BadInput,
+        "cannot restore the CA of a local cluster: it is part of the state directory",
+    )
+    .hint("copy it from your backup of that directory")
 }
 
 /// The holder name of the publicly trusted certificate.

@@ -66,6 +66,7 @@ pub fn release(images: &ImageOptions) -> Result<Release, Failure> {
 /// Returns the image references that will run, in the document's mirror if it has one. Copies nothing.
 pub(crate) async fn planned(images: &ImageOptions, cluster: &Cluster) -> Result<Release, Failure> {
     let mut release = by_digest(images).await?;
+    refuse_file_capabilities(&release, cluster)?;
     if let Some(mirror) = &cluster.images.mirror {
         for image in [&mut release.vaultyard, &mut release.server] {
             *image = in_mirror(image, mirror)?.to_string();
@@ -81,6 +82,7 @@ pub(crate) async fn admitted(
     progress: &Progress,
 ) -> Result<Release, Failure> {
     let mut release = by_digest(images).await?;
+    refuse_file_capabilities(&release, cluster)?;
     if cluster.images.mirror.is_none() && cluster.images.policy.is_none() {
         return Ok(release);
     }
@@ -91,6 +93,20 @@ pub(crate) async fn admitted(
         progress.done(format!("the image {image} is allowed"));
     }
     Ok(release)
+}
+
+/// Refuses the official images whose binary requires `IPC_LOCK`, which the pods drop (hashicorp/vault#31919).
+fn refuse_file_capabilities(release: &Release, cluster: &Cluster) -> Result<(), Failure> {
+    let version = cluster.servers.version.to_string();
+    if release.server.contains("hashicorp/vault")
+        && ["1.19.17", "1.20.11", "1.21.6", "2.0.1"].contains(&version.as_str())
+    {
+        let message = format!(
+            "cannot run the official image of Vault {version}: its binary requires the capability IPC_LOCK"
+        );
+        return Err(Failure::text(Kind::BadInput, message).hint("use the next patch release"));
+    }
+    Ok(())
 }
 
 /// Returns the specified images. For a tag, the error suggests the digest that it currently points to.

@@ -8,6 +8,7 @@ use vaultyard_runtime::progress::Progress;
 
 use crate::Result;
 use crate::audit::MergedAudit;
+use crate::images::ImageOptions;
 
 /// Receives each line of output as soon as it is known.
 pub type Print<'a> = &'a dyn Fn(String) -> Result<()>;
@@ -23,6 +24,9 @@ pub struct LogRequest<'a> {
     pub tail: usize,
 }
 
+/// An identity, and the results of its checks.
+pub type IdentityChecks = (String, Vec<vaultyard_runtime::services::ServiceCheck>);
+
 /// The information about a cluster that is not part of its status.
 #[async_trait(?Send)]
 pub trait InspectionAdmin {
@@ -34,6 +38,14 @@ pub trait InspectionAdmin {
         print: Print<'_>,
         progress: &Progress,
     ) -> Result<()>;
+
+    /// Tests the external services of the cluster's own processes, with their identities.
+    async fn check_services(
+        &self,
+        document: &Document,
+        images: &ImageOptions,
+        progress: &Progress,
+    ) -> Result<Vec<IdentityChecks>>;
 
     /// Prints the servers' logs.
     async fn logs(

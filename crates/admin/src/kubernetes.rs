@@ -38,11 +38,14 @@ mod rehearsal;
 pub mod removed_plugins;
 mod repair;
 mod restore;
+pub(crate) mod restore_ca;
 mod retire;
 mod rollback;
 mod rotation;
 mod sealed_restore;
+mod services;
 mod snapshots;
+mod transfer;
 mod waiting;
 
 use std::time::Duration;

@@ -18,8 +18,8 @@ use vaultyard_snapshots::folder::Name;
 use vaultyard_vault::{Client, Login};
 
 use crate::guard::perform;
-use crate::secret_restore::{self, KvClient};
 use crate::{Guarded, RestorePlan, Result, SecretRestorePlan};
+use vaultyard_runtime::secret_restore::{self, KvClient};
 
 /// An isolated, temporary copy of a snapshot.
 pub struct OpenSnapshot {
@@ -94,6 +94,12 @@ pub trait SnapshotAdmin: Guarded {
         restore: bool,
         progress: &Progress,
     ) -> Result<VerifiedSnapshot>;
+
+    /// Verifies a snapshot, and writes its encrypted file.
+    async fn download_snapshot(&self, name: &str, output: &mut dyn std::io::Write) -> Result<()>;
+
+    /// Verifies a downloaded snapshot, stores it for a restore, and returns its name.
+    async fn upload_snapshot(&self, file: std::fs::File) -> Result<String>;
 
     /// Deletes a snapshot.
     async fn delete_snapshot(&self, name: &str, progress: &Progress) -> Result<()>;
@@ -179,7 +185,13 @@ pub(crate) trait KvAccess: SnapshotAdmin + Sized {
             let client = identities::client((*address).into(), address.ip().into(), &tls);
             let source = KvClient::new(&client, &copy.token, "the snapshot");
             self.with_kv(async |live| {
-                secret_restore::plan(snapshot, path, (&source, live), progress).await
+                secret_restore::plan(
+                    (&snapshot.cluster, snapshot.access.taken),
+                    path,
+                    (&source, live),
+                    progress,
+                )
+                .await
             })
             .await
         };
@@ -187,7 +199,11 @@ pub(crate) trait KvAccess: SnapshotAdmin + Sized {
     }
 
     async fn write_secrets(&self, plan: &SecretRestorePlan, progress: &Progress) -> Result<()> {
-        let write = self.with_kv(async |live| secret_restore::apply(plan, live, progress).await);
+        let write = self.with_kv(async |live| {
+            secret_restore::apply(plan, live, progress).await.map_err(|it| {
+                it.hint("run the command again: it shows a new plan, without the restored secrets")
+            })
+        });
         perform(self, Operation::RestoreSecrets, write).await
     }
 }

@@ -1,5 +1,9 @@
 //! AWS credentials.
 
+mod cli;
+mod file;
+
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,9 +20,16 @@ const CONNECTING: Duration = Duration::from_secs(5);
 /// The timeout for a whole call. Objects are small, so retrying is better than waiting longer.
 const DEADLINE: Duration = Duration::from_secs(15);
 
-/// An AWS identity. The library obtains and refreshes its credentials.
+/// An AWS identity.
 #[derive(Clone)]
-pub struct Account(AwsCredentialProvider);
+pub struct Account(CredentialSource);
+
+#[derive(Clone)]
+enum CredentialSource {
+    Library(AwsCredentialProvider),
+    Cli(Arc<cli::AwsCli>),
+    File(PathBuf),
+}
 
 /// An error loading AWS credentials.
 #[derive(Debug, thiserror::Error)]
@@ -41,18 +52,32 @@ impl Account {
             .with_retry(RetryConfig { max_retries: 0, ..RetryConfig::default() })
             .build();
         let store = built.map_err(|error| NoAccount(chain(&error)))?;
-        Ok(Self(store.credentials().clone()))
+        Ok(Self(CredentialSource::Library(store.credentials().clone())))
+    }
+
+    /// Uses the current profile of the AWS CLI, which also refreshes SSO credentials.
+    pub fn from_cli() -> Self {
+        Self(CredentialSource::Cli(Arc::default()))
+    }
+
+    /// Uses the access key in a file. It is read for each request, so a rotation needs no restart.
+    pub fn from_file(path: PathBuf) -> Self {
+        Self(CredentialSource::File(path))
     }
 
     /// Uses a static access key.
     pub fn from_key(id: &str, secret: &Secret) -> Option<Self> {
         let secret_key = secret.expose_text()?.to_owned();
         let credential = AwsCredential { key_id: id.to_owned(), secret_key, token: None };
-        Some(Self(Arc::new(StaticCredentialProvider::new(credential))))
+        Some(Self(CredentialSource::Library(Arc::new(StaticCredentialProvider::new(credential)))))
     }
 
     pub(crate) async fn credential(&self) -> Result<Arc<AwsCredential>, KeyStorageError> {
-        let got = self.0.get_credential().await;
+        let got = match &self.0 {
+            CredentialSource::Library(provider) => provider.get_credential().await,
+            CredentialSource::Cli(cli) => return cli.credential().await,
+            CredentialSource::File(path) => return file::read(path).map(Arc::new),
+        };
         // The library does not distinguish transient from permanent errors.
         got.map_err(|error| {
             KeyStorageError::Retryable(format!("cannot get AWS credentials: {}", chain(&error)))
@@ -70,7 +95,7 @@ fn with_sts(builder: AmazonS3Builder, region: &AwsRegion) -> AmazonS3Builder {
     }
 }
 
-pub(crate) fn client_options() -> ClientOptions {
+fn client_options() -> ClientOptions {
     ClientOptions::new().with_connect_timeout(CONNECTING).with_timeout(DEADLINE)
 }
 

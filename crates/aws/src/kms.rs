@@ -8,13 +8,13 @@ use http::Method;
 use http::header::{self, HeaderName, HeaderValue};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use vaultyard_http::{Hidden, Reply};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{AwsKey, AwsRegion, Web};
 use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 use zeroize::Zeroizing;
 
-use crate::hidden::Hidden;
-use crate::service::{AwsResponse, Call, ErrorBody, Service};
+use crate::service::{Call, ErrorBody, Service};
 use crate::{Account, NoClient};
 
 const NAME: &str = "AWS KMS";
@@ -81,7 +81,7 @@ impl AwsKms {
         endpoint: Option<&Web>,
         key: AwsKey,
     ) -> Result<Self, NoClient> {
-        let service = Service::new((NAME, "kms"), region.clone(), endpoint, account)?;
+        let service = Service::new((NAME, "kms"), region.clone(), (endpoint, None), account)?;
         Ok(Self { service, key, region })
     }
 
@@ -113,7 +113,7 @@ impl AwsKms {
         })
     }
 
-    fn refused(&self, act: &str, answer: &AwsResponse) -> KeyStorageError {
+    fn refused(&self, act: &str, answer: &Reply) -> KeyStorageError {
         let Refusal { kind, message } = serde_json::from_slice(&answer.body).unwrap_or_default();
         // Some responses qualify the type with its namespace: com.amazonaws.kms#NotFoundException.
         let code = kind.rsplit('#').next().unwrap_or_default().to_owned();

@@ -5,7 +5,6 @@
 //! signatures: see [`Account`].
 
 mod account;
-mod hidden;
 mod kms;
 mod route53;
 mod s3;
@@ -15,4 +14,4 @@ pub use account::{Account, NoAccount};
 pub use kms::AwsKms;
 pub use route53::Route53;
 pub use s3::S3;
-pub use service::NoClient;
+pub use vaultyard_http::NoClient;

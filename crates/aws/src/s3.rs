@@ -3,6 +3,7 @@
 mod snapshots;
 
 use std::fmt::Display;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
 use base64::Engine;
@@ -12,11 +13,12 @@ use http::header::{self, HeaderName, HeaderValue};
 use md5::{Digest, Md5};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
-use vaultyard_model::cluster::{AwsRegion, Bucket, Prefix, Web};
+use vaultyard_http::Reply;
+use vaultyard_model::cluster::{AwsRegion, Bucket, CaBundle, Prefix, Web};
 use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 use zeroize::Zeroizing;
 
-use crate::service::{AwsResponse, Call, ErrorBody, Service};
+use crate::service::{Call, ErrorBody, Service};
 use crate::{Account, NoClient};
 
 const BYTES: &str = "application/octet-stream";
@@ -24,6 +26,8 @@ const NAME: &str = "S3";
 /// The characters to percent-encode in an object path, according to the signing rules.
 const PATH: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~').remove(b'/');
+/// The object that tests conditional writes. It stays, because a pipeline may not delete objects.
+const MARKER: &str = "conditional-writes";
 /// The required permissions.
 const NEEDS: &str = "the account needs s3:PutObject, s3:GetObject and s3:DeleteObject on the objects \
                      and s3:ListBucket on the bucket";
@@ -35,6 +39,8 @@ pub struct S3 {
     service: Service,
     bucket: Bucket,
     prefix: Prefix,
+    /// Whether the store is known to honour `If-None-Match`.
+    is_conditional: AtomicBool,
 }
 
 #[derive(Default, Deserialize)]
@@ -56,8 +62,39 @@ impl S3 {
         bucket: Bucket,
         prefix: Prefix,
     ) -> Result<Self, NoClient> {
-        let service = Service::new((NAME, "s3"), region, endpoint, account)?;
-        Ok(Self { service, bucket, prefix })
+        let service = Service::new((NAME, "s3"), region, (endpoint, None), account)?;
+        Ok(Self { service, bucket, prefix, is_conditional: true.into() })
+    }
+
+    /// Creates a client for an S3-compatible store, which is tested before the first write.
+    ///
+    /// # Errors
+    /// Fails if the HTTPS client cannot be created.
+    pub fn compatible(
+        account: Account,
+        region: AwsRegion,
+        (endpoint, roots): (&Web, Option<&CaBundle>),
+        bucket: Bucket,
+        prefix: Prefix,
+    ) -> Result<Self, NoClient> {
+        let service = Service::new((NAME, "s3"), region, (Some(endpoint), roots), account)?;
+        Ok(Self { service, bucket, prefix, is_conditional: false.into() })
+    }
+
+    /// Refuses a store that overwrites an object despite `If-None-Match`.
+    async fn require_conditional_writes(&self) -> Result<(), KeyStorageError> {
+        if !self.is_conditional.load(Ordering::Relaxed)
+            && self.put(MARKER, b"1").await?
+            && self.put(MARKER, b"1").await?
+        {
+            return Err(KeyStorageError::Fatal(format!(
+                "cannot use s3://{}: the store ignores conditional writes (If-None-Match), so it could overwrite keys, \
+                 snapshots or logs; upgrade it, or use another store",
+                self.bucket
+            )));
+        }
+        self.is_conditional.store(true, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Returns the object's `s3://` URL and its request path.
@@ -74,7 +111,7 @@ impl S3 {
         path: &str,
         headers: &[(HeaderName, HeaderValue)],
         body: &[u8],
-    ) -> Result<AwsResponse, KeyStorageError> {
+    ) -> Result<Reply, KeyStorageError> {
         let body = Zeroizing::new(body.to_vec());
         self.service.ask(Call { act, method, path, headers, body, piece: 0 }).await
     }
@@ -105,7 +142,7 @@ impl S3 {
         }
     }
 
-    fn refused(&self, act: &str, answer: &AwsResponse, needs: &str) -> KeyStorageError {
+    fn refused(&self, act: &str, answer: &Reply, needs: &str) -> KeyStorageError {
         let refusal: Refusal = quick_xml::de::from_reader(&**answer.body).unwrap_or_default();
         let said = ErrorBody { code: refusal.code, message: refusal.message };
         self.service.refused(act, answer.status, said, needs)
@@ -146,6 +183,7 @@ impl KeyStore for S3 {
     }
 
     async fn create(&self, name: &ObjectName, bytes: &[u8]) -> Result<Create, KeyStorageError> {
+        self.require_conditional_writes().await?;
         let is_new = self.put(name, bytes).await?;
         Ok(if is_new { Create::Created(VERSION) } else { Create::Exists })
     }

@@ -1,33 +1,17 @@
 //! An HTTPS client for one AWS service, with request signing.
 
 use std::fmt::Display;
-use std::time::Duration;
 
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, HeaderValue, Method, Request};
-use http_body_util::BodyExt;
-use object_store::ClientOptions;
+use http::{HeaderName, HeaderValue, Method, Request};
 use object_store::aws::AwsAuthorizer;
-use object_store::client::{HttpClient, HttpConnector, HttpRequestBody, ReqwestConnector};
-use vaultyard_model::chain;
-use vaultyard_model::cluster::{AwsRegion, Web};
+use object_store::client::HttpRequestBody;
+use vaultyard_http::{NoClient, Reply, SendError, Transport};
+use vaultyard_model::cluster::{AwsRegion, CaBundle, Web};
 use vaultyard_model::port::key_storage::KeyStorageError;
 use zeroize::Zeroizing;
 
 use crate::Account;
-use crate::account::client_options;
-
-/// The maximum response size, in bytes. The largest key object holds 255 shares.
-const LARGEST_ANSWER: usize = 1024 * 1024;
-/// The timeout for a call that transfers a chunk of a large object.
-const DEADLINE_OF_PIECE: Duration = Duration::from_secs(120);
-/// The initial capacity of the response buffer, so that a response with a key is never reallocated.
-const ROOM: usize = 8 * 1024;
-
-/// The HTTP client cannot be created, because the system has no trusted CAs.
-#[derive(Debug, thiserror::Error)]
-#[error("cannot create an HTTPS client: {0}")]
-pub struct NoClient(String);
 
 /// A client for one service in one region.
 pub(crate) struct Service {
@@ -38,9 +22,7 @@ pub(crate) struct Service {
     region: AwsRegion,
     base: String,
     account: Account,
-    http: HttpClient,
-    /// The client for calls that transfer a chunk of a large object.
-    patient: HttpClient,
+    http: Transport,
 }
 
 /// An API request.
@@ -55,38 +37,17 @@ pub(crate) struct Call<'a> {
     pub(crate) piece: usize,
 }
 
-/// An API response.
-pub(crate) struct AwsResponse {
-    pub(crate) status: u16,
-    pub(crate) headers: HeaderMap,
-    pub(crate) body: Zeroizing<Vec<u8>>,
-}
-
 impl Service {
     /// Creates a client for the regional endpoint, or for `other`.
     pub(crate) fn new(
         (name, id): (&'static str, &'static str),
         region: AwsRegion,
-        other: Option<&Web>,
+        (other, roots): (Option<&Web>, Option<&CaBundle>),
         account: Account,
     ) -> Result<Self, NoClient> {
         let base = other.map_or_else(|| own_address(id, &region), Web::to_string);
-        let client = |options: ClientOptions| {
-            // `Web` allows plain HTTP only on the local machine.
-            let options = match other.filter(|it| !it.tls()) {
-                // A proxy would see the key. Naming one that excludes every host overrides `HTTP_PROXY`.
-                Some(_) => options
-                    .with_allow_http(true)
-                    .with_proxy_url(&base)
-                    .with_proxy_excludes("*,0.0.0.0/0,::/0"),
-                None => options,
-            };
-            let http = ReqwestConnector::default().connect(&options);
-            http.map_err(|error| NoClient(chain(&error)))
-        };
-        let http = client(client_options())?;
-        let patient = client(client_options().with_timeout(DEADLINE_OF_PIECE))?;
-        Ok(Self { name, id, region, base, account, http, patient })
+        let http = Transport::new(other.is_none_or(Web::tls), roots)?;
+        Ok(Self { name, id, region, base, account, http })
     }
 
     /// Creates a client for Route 53, which has one endpoint and one signing region in each partition.
@@ -96,40 +57,29 @@ impl Service {
         account: Account,
     ) -> Result<Self, NoClient> {
         let (own, home) = route53_address(region);
-        let service = Self::new(("Amazon Route 53", "route53"), home, other, account)?;
+        let service = Self::new(("Amazon Route 53", "route53"), home, (other, None), account)?;
         Ok(if other.is_some() { service } else { Self { base: own, ..service } })
     }
 
     /// Signs and sends a request, and reads the response.
-    pub(crate) async fn ask(&self, call: Call<'_>) -> Result<AwsResponse, KeyStorageError> {
+    pub(crate) async fn ask(&self, call: Call<'_>) -> Result<Reply, KeyStorageError> {
         let Call { act, method, path, headers, body, piece } = call;
         let mut request = Request::builder().method(method).uri(format!("{}{path}", self.base));
         for (name, value) in headers {
             request = request.header(name, value);
         }
-        let is_small = body.len().max(piece) <= LARGEST_ANSWER;
-        let http = if is_small { &self.http } else { &self.patient };
-        let body = HttpRequestBody::from(Bytes::from_owner(body));
-        let mut request = request.body(body).map_err(|error| self.fatal(act, &error))?;
+        let body = Bytes::from_owner(body);
+        let mut request = request
+            .body(HttpRequestBody::from(body.clone()))
+            .map_err(|error| self.fatal(act, &error))?;
         let credential = self.account.credential().await?;
         AwsAuthorizer::new(&credential, self.id, self.region.as_str())
             .try_authorize(&mut request, None)
             .map_err(|error| self.fatal(act, &error))?;
-
-        let failed = |error: &dyn std::error::Error| {
-            KeyStorageError::Retryable(format!("{} cannot {act}: {}", self.name, chain(error)))
-        };
-        let answer = http.execute(request).await.map_err(|error| failed(&error))?;
-        let (parts, mut incoming) = answer.into_parts();
-        let mut body = Zeroizing::new(Vec::with_capacity(ROOM));
-        while let Some(frame) = incoming.frame().await {
-            let Ok(data) = frame.map_err(|error| failed(&error))?.into_data() else { continue };
-            if body.len() + data.len() > LARGEST_ANSWER.max(piece) {
-                return Err(self.odd(act, "the response is too large"));
-            }
-            body.extend_from_slice(&data);
-        }
-        Ok(AwsResponse { status: parts.status.as_u16(), headers: parts.headers, body })
+        self.http.send(request.map(|_| body), piece).await.map_err(|error| match error {
+            SendError::TooLarge => self.odd(act, &error.to_string()),
+            _ => KeyStorageError::Retryable(format!("{} cannot {act}: {error}", self.name)),
+        })
     }
 
     /// Converts a failed response into an error. `needs` states what the call requires.
@@ -146,7 +96,7 @@ impl Service {
             (code, message) => format!("{code}: {message}"),
         };
         let text = format!("{} cannot {act}: HTTP {status}: {said}", self.name);
-        if matches!(status, 408 | 429 | 500..) || PASSES.contains(&code.as_str()) {
+        if vaultyard_http::is_transient(status) || PASSES.contains(&code.as_str()) {
             KeyStorageError::Retryable(text)
         } else {
             KeyStorageError::Fatal(format!("{text}; {needs}"))

@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 
 use object_store::azure::{AzureAccessKey, AzureCredential};
 use tokio::sync::Mutex;
+use vaultyard_http::Transport;
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{AzureAccount, AzurePart, Web};
 use vaultyard_model::port::key_storage::KeyStorageError;
 
 use self::endpoints::{Application, ManagedIdentity, Proof};
 use crate::Scope;
-use crate::transport::Transport;
 
 const AUTHORITY: &str = "https://login.microsoftonline.com";
 const METADATA: &str = "http://169.254.169.254";
@@ -106,7 +106,7 @@ impl Account {
 }
 
 fn source(variable: &dyn Fn(&str) -> Option<String>) -> Result<TokenSource, NoAccount> {
-    let transport = |tls| Transport::new(tls).map_err(|error| NoAccount(error.to_string()));
+    let transport = |tls| Transport::new(tls, None).map_err(|error| NoAccount(error.to_string()));
     let client = variable("AZURE_CLIENT_ID");
     // AKS also mounts a token for a ServiceAccount that names no client. Such a pod uses its node's identity.
     let file = variable("AZURE_FEDERATED_TOKEN_FILE").filter(|_| client.is_some());

@@ -11,12 +11,12 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::{Method, header};
 use md5::{Digest, Md5};
+use vaultyard_http::Reply;
 use vaultyard_model::cluster::{AzureAccount, AzureContainer, Prefix, Web};
 use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 
 use crate::scope::domain_name;
 use crate::service::{Api, Call, Service};
-use crate::transport::AzureResponse;
 use crate::{Account, NoClient};
 
 const NEEDS: &str = "the identity needs the role Storage Blob Data Contributor on the container, and the \
@@ -77,7 +77,7 @@ impl AzureBlob {
         path: &str,
         headers: &[(&'static str, &str)],
         body: Bytes,
-    ) -> Result<AzureResponse, KeyStorageError> {
+    ) -> Result<Reply, KeyStorageError> {
         let checksum = STANDARD.encode(Md5::digest(&body));
         let headers = &[headers, &[("content-md5", &checksum)]].concat();
         self.service.ask(Call { act, method: Method::PUT, path, headers, body, large: 0 }).await
@@ -90,7 +90,7 @@ impl AzureBlob {
         self.was_created(&act, &self.upload(&act, &path, &headers, body).await?)
     }
 
-    fn was_created(&self, act: &str, response: &AzureResponse) -> Result<bool, KeyStorageError> {
+    fn was_created(&self, act: &str, response: &Reply) -> Result<bool, KeyStorageError> {
         match (response.status, error_code(response)) {
             (201, _) => Ok(true),
             // Both statuses have other causes too, so the code decides. Only an existing blob can be immutable or leased.
@@ -114,7 +114,7 @@ impl AzureBlob {
         Err(self.refused(act, &response))
     }
 
-    fn refused(&self, act: &str, response: &AzureResponse) -> KeyStorageError {
+    fn refused(&self, act: &str, response: &Reply) -> KeyStorageError {
         let needs = match error_code(response) {
             "ContainerNotFound" => "create the container: a missing one is not treated as empty",
             _ => NEEDS,
@@ -123,12 +123,12 @@ impl AzureBlob {
     }
 }
 
-fn error_code(response: &AzureResponse) -> &str {
+fn error_code(response: &Reply) -> &str {
     response.headers.get("x-ms-error-code").and_then(|code| code.to_str().ok()).unwrap_or_default()
 }
 
 /// Returns whether the blob does not exist. The status alone could also come from a missing container or a proxy.
-fn is_absent(response: &AzureResponse) -> bool {
+fn is_absent(response: &Reply) -> bool {
     (response.status, error_code(response)) == (404, "BlobNotFound")
 }
 

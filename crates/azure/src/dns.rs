@@ -14,7 +14,7 @@ use vaultyard_model::port::zone::{RecordName, RecordSet, ZoneError};
 
 use self::records::Set;
 use self::requests::Requests;
-use crate::transport::RESERVED;
+use crate::text::RESERVED;
 use crate::{Account, NoClient};
 
 /// The differences between the APIs of public and private zones.

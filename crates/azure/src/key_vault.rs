@@ -12,13 +12,13 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use http::Method;
 use serde::{Deserialize, Serialize};
+use vaultyard_http::{CAPACITY, Hidden, json};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{AzurePart, Encryption, Web};
 use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 use zeroize::Zeroizing;
 
 use crate::service::{Api, Call, Service};
-use crate::transport::{CAPACITY, Hidden, json};
 use crate::{Account, NoClient};
 
 const NEEDS: &str = "the key must be an enabled RSA key that permits wrapKey and unwrapKey, the ciphertext must be \

@@ -8,11 +8,11 @@ mod dns;
 mod key_vault;
 mod scope;
 mod service;
-mod transport;
+mod text;
 
 pub use account::{Account, NoAccount};
 pub use blob::AzureBlob;
 pub use dns::AzureDns;
 pub use key_vault::AzureKeyVault;
 pub use scope::Scope;
-pub use transport::NoClient;
+pub use vaultyard_http::NoClient;

@@ -6,11 +6,12 @@ use http::{Method, Request};
 use object_store::azure::{AzureAuthorizer, AzureCredential};
 use object_store::client::HttpRequestBody;
 use serde::Deserialize;
+use vaultyard_http::{Reply, Transport, json};
 use vaultyard_model::cluster::{AzureAccount, Web};
 use vaultyard_model::port::key_storage::KeyStorageError;
 use zeroize::Zeroizing;
 
-use crate::transport::{AzureResponse, Transport, json, summary};
+use crate::text::summary;
 use crate::{Account, NoClient, Scope};
 
 /// The kind of service, which determines how requests are authorised.
@@ -61,7 +62,7 @@ struct ErrorEnvelope {
 
 impl Service {
     pub(crate) fn new(api: Api, url: Web, account: Account) -> Result<Self, NoClient> {
-        Ok(Self { transport: Transport::new(url.tls())?, api, url, account })
+        Ok(Self { transport: Transport::new(url.tls(), None)?, api, url, account })
     }
 
     fn name(&self) -> &'static str {
@@ -81,7 +82,7 @@ impl Service {
     }
 
     /// Sends a request and reads the response, whatever its status.
-    pub(crate) async fn ask(&self, call: Call<'_>) -> Result<AzureResponse, KeyStorageError> {
+    pub(crate) async fn ask(&self, call: Call<'_>) -> Result<Reply, KeyStorageError> {
         let response = self.send(&call).await?;
         if response.status != 401 {
             return Ok(response);
@@ -91,7 +92,7 @@ impl Service {
         self.send(&call).await
     }
 
-    async fn send(&self, call: &Call<'_>) -> Result<AzureResponse, KeyStorageError> {
+    async fn send(&self, call: &Call<'_>) -> Result<Reply, KeyStorageError> {
         let Call { act, method, path, headers, body, large } = call;
         let mut request = Request::builder().method(method).uri(format!("{}{path}", self.url));
         for (name, value) in *headers {
@@ -104,7 +105,11 @@ impl Service {
         let request = request.body(HttpRequestBody::empty());
         let mut request = request.map_err(|error| self.odd(act, &error.to_string()))?;
         self.authorise(act, &mut request).await?;
-        let response = self.transport.send(request.map(|_| body.clone()), *large).await;
+        let response = self
+            .transport
+            .send(request.map(|_| body.clone()), *large)
+            .await
+            .map_err(|it| it.to_string());
         response.map_err(|reason| KeyStorageError::Retryable(self.cannot(act, &reason)))
     }
 
@@ -135,12 +140,7 @@ impl Service {
     }
 
     /// Converts a failed response into an error. `needs` states what the call requires.
-    pub(crate) fn refused(
-        &self,
-        act: &str,
-        response: &AzureResponse,
-        needs: &str,
-    ) -> KeyStorageError {
+    pub(crate) fn refused(&self, act: &str, response: &Reply, needs: &str) -> KeyStorageError {
         let ErrorDetail { code, message } = match self.api {
             Api::Storage(_) => quick_xml::de::from_reader(&**response.body).unwrap_or_default(),
             // Azure DNS omits the envelope from its own errors.
@@ -154,7 +154,9 @@ impl Service {
         parts.retain(|part| !part.is_empty());
         let text = self.cannot(act, &parts.join(": "));
         KeyStorageError::Fatal(match response.status {
-            _ if response.is_transient() => return KeyStorageError::Retryable(text),
+            _ if vaultyard_http::is_transient(response.status) => {
+                return KeyStorageError::Retryable(text);
+            }
             401 | 403 if matches!(&self.api, Api::Storage(it) if self.account.storage_key(it).is_some()) =>
             {
                 format!("{text}; correct AZURE_STORAGE_KEY, or unset it to use an identity")

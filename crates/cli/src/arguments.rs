@@ -360,6 +360,25 @@ pub(crate) enum Controller {
     },
     /// Print the metrics of the server in this pod, and exit
     Metrics,
+    /// Print the encrypted file of a snapshot, and exit
+    DownloadSnapshot {
+        /// The snapshot name
+        name: String,
+    },
+    /// Store a downloaded snapshot from standard input, and exit
+    UploadSnapshot {
+        /// The size of the file
+        bytes: u64,
+    },
+    /// Print the decrypted backup of the private CA, and exit
+    CaBackup,
+    /// Test the services of the document on standard input with this pod's identity, and exit
+    Probe {
+        /// The component of this pod
+        component: String,
+        /// The size of the document
+        bytes: u64,
+    },
     /// Store another cluster's snapshot from standard input, and exit
     ReceiveSnapshot {
         /// The size of the snapshot
@@ -444,6 +463,12 @@ pub(crate) struct Check {
     /// List production readiness issues instead, with the fields that fix them
     #[arg(long)]
     pub(crate) production: bool,
+    /// Test the buckets, key service, DNS zone, registry and scan API instead, with your identity and those of the pods.
+    /// Before the first deployment, this creates the namespaces and ServiceAccounts, and runs temporary pods
+    #[arg(long, conflicts_with = "production")]
+    pub(crate) services: bool,
+    #[command(flatten)]
+    pub(crate) images: Images,
 }
 
 /// Arguments of `up`.
@@ -586,6 +611,9 @@ pub(crate) struct Render {
     /// first. Deleting a CRD deletes all its objects
     #[arg(long, conflicts_with_all = ["file", "prerequisites"], help_heading = KUBERNETES)]
     pub(crate) definition: bool,
+    /// Also print the objects that the cluster controller manages: for review, or to migrate a synced file that has them
+    #[arg(long, conflicts_with_all = ["template", "monitoring", "prerequisites", "definition"], help_heading = KUBERNETES)]
+    pub(crate) with_workloads: bool,
 }
 
 /// A file for Prometheus or Grafana.

@@ -50,10 +50,11 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
     use Target::{Kubernetes, Local};
 
     let Arguments { mut common, mut command } = arguments;
-    if let Some(name) = common.environment.clone()
+    let environment = common.environment.clone();
+    if let Some(name) = &environment
         && !render::reads_pipeline(&common, &command)
     {
-        wait(delivery::select::environment(&mut common, &mut command, &name)).map_err(|it| match command {
+        wait(delivery::select::environment(&mut common, &mut command, name)).map_err(|it| match command {
             Command::Seal(_) => it.hint(
                 "nothing is sealed; instead of --environment, select the cluster with --target kubernetes --context CONTEXT \
                  --namespace NAMESPACE, or on its machine with --state PIPELINE_DIRECTORY/ENVIRONMENT",
@@ -70,6 +71,9 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode, Failure> {
         (Command::Run(_), Kubernetes) => local_only("run"),
         (Command::Check(check), _) if check.production => {
             wait(check::production::run(common, check.document.file.as_deref()))
+        }
+        (Command::Check(check), _) if check.services => {
+            wait(check::services::run(common, &check, environment.as_deref()))
         }
         (Command::Check(check), _) => wait(check::run(common, &check.document)),
         (Command::Plan(plan), _) => wait(plan::run(common, &plan)),

@@ -41,6 +41,8 @@ use crate::public::PublicReconcilers;
 
 /// The field manager of this controller.
 pub(crate) const MANAGER: &str = "vaultyard-certificates-controller";
+/// The entry in the CA's Secret with which `certificates restore-ca --new` allows a new CA.
+pub const REPLACE: &str = "replace";
 /// The longest interval between clock checks. Timers do not advance while a machine is suspended.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(600);
 /// The Secret entry with the roots that the certificate holder trusts.
@@ -134,7 +136,7 @@ impl Secrets {
         };
         let own = |name: &str, kind| secret(names.namespace(), name, kind);
         Self {
-            authority: secret(names.operations(), &names.authority(), "Opaque"),
+            authority: crate::ca_backup::secret(api, names),
             servers: own(&names.server_certificates(), "Opaque"),
             identities: own(&names.identities(), "Opaque"),
             proxy: own(&names.proxy_certificate(), "kubernetes.io/tls"),
@@ -227,10 +229,12 @@ impl Reconciler {
         let kept = secret.read().await.map_err(failed)?;
         let mut entries = entries(secret, kept.as_ref());
         if !Authority::has_root(&entries).map_err(failed)?
+            && !entries.data().contains_key(REPLACE)
             && let Some(believed) = self.believed(names).await?
         {
             return Err(lost(secret.object(), &believed));
         }
+        vaultyard_certificates::PemStore::remove(&mut entries, REPLACE).map_err(failed)?;
         // The files of a user-provided CA are required only when they are read.
         let mounted = cluster.with_provider_files_in(Path::new(PROVIDER_FOLDER));
         let given = || identities::given_authority(&mounted, now);

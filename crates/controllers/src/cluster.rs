@@ -8,6 +8,8 @@ mod observe;
 mod operations;
 mod other_controller;
 mod pause;
+mod proxies;
+mod prune;
 mod reports;
 mod revisions;
 pub mod rolling;
@@ -184,6 +186,7 @@ async fn keep(
         }
     };
     tokio::select! {
+        never = prune::run(context, cluster), if !paused && prune::is_synced(declared) => match never {},
         never = apply => match never? {},
         failure = status::keep(context, cluster, object, declared, membership, beside) => failure,
     }

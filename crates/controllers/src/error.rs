@@ -40,10 +40,8 @@ pub enum ControllerError {
     DocumentRefused(String),
     /// The CA is lost but still trusted.
     #[error(
-        "{authority} is missing or empty, but {believed} still trusts its CA. Restore the Secret \
-         from a backup; the cluster keeps working until its certificates expire. The running \
-         servers, proxies and auth methods would not trust a new CA, so if this one cannot be \
-         restored, migrate to a new cluster before the certificates expire"
+        "{authority} is missing or empty, but {believed} still trusts its CA. The cluster keeps working \
+         until its certificates expire; run `vaultyard certificates restore-ca`, or restore the Secret from a backup"
     )]
     AuthorityLost {
         /// The Secret that held the CA.

@@ -27,7 +27,7 @@ use crate::{instance, pod};
 /// missing and the store is empty.
 pub async fn open(api: &Api, cluster: &Cluster) -> Result<Opened, Failure> {
     let (names, stores) = (&Names::for_cluster(cluster), stores(api, cluster)?);
-    let keys = cluster.keys.with_files_in(Path::new(KEY_FILES_FOLDER));
+    let keys = mounted(cluster).keys;
     let secrets = Secrets { api, names, random: Arc::new(SystemRandom), missing: Missing::Create };
     match key_store::open(&keys, &secrets).await {
         Ok((_, encryption)) => Ok((stores.keys(), encryption)),
@@ -41,7 +41,15 @@ pub async fn open(api: &Api, cluster: &Cluster) -> Result<Opened, Failure> {
 
 /// Returns the stores of the cluster, from within a server's pod.
 pub(crate) fn stores(api: &Api, cluster: &Cluster) -> Result<Arc<Stores>, Failure> {
-    stores_as(api, cluster, instance::in_pod(&Names::for_cluster(cluster)))
+    stores_as(api, &mounted(cluster), instance::in_pod(&Names::for_cluster(cluster)))
+}
+
+/// Returns the cluster with the paths at which an unsealer has the files of its encryption and stores.
+pub(crate) fn mounted(cluster: &Cluster) -> Cluster {
+    let (mut cluster, directory) = (cluster.clone(), Path::new(KEY_FILES_FOLDER));
+    cluster.keys = cluster.keys.with_files_in(directory);
+    cluster.snapshots.store = cluster.snapshots.store.with_file_in(directory);
+    cluster
 }
 
 /// Returns the stores that a document specifies, using the user's credentials.

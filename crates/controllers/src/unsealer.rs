@@ -393,6 +393,13 @@ impl PodPorts {
             given: None,
         };
         running.start(&reconcilers::OWN_LOGINS, server, own_logins, never());
+        let backup = crate::ca_backup::CaBackupReconciler {
+            api: api.clone(),
+            leader: leader_access.clone(),
+            pod: pod.clone(),
+            verified: None,
+        };
+        running.start(&reconcilers::CA_BACKUP, server, backup, never());
         let (answered_in, answered) = watch::channel(None);
         let snapshots = SnapshotReconciler {
             leader_access: leader_access.clone(),
@@ -517,7 +524,10 @@ async fn read_on_change(object: ClusterObject, declared: watch::Sender<Value>) {
 
 /// Returns the snapshot repository.
 pub(crate) fn repository(stores: &Arc<Stores>, cluster: &Cluster) -> Arc<SnapshotRepository> {
-    Arc::new(stores.snapshots(Paths::default().snapshots(), &cluster.snapshots.store))
+    Arc::new(
+        stores
+            .snapshots(Paths::default().snapshots(), &key_store::mounted(cluster).snapshots.store),
+    )
 }
 
 /// Publishes changes to the snapshot schedule and store from the mounted document.

@@ -42,6 +42,10 @@ pub async fn start(image: &str, phases: &[Phase], vulnerabilities: &[&str]) -> S
         if request.uri().path() != "/v1/projects/p/occurrences" {
             return error(404, "NOT_FOUND", "Requested entity was not found.");
         }
+        // The caller is a user (<https://cloud.google.com/docs/authentication/troubleshoot-adc#user-creds-client-based>).
+        if request.headers().get("x-goog-user-project").is_none_or(|it| it != "p") {
+            return error(403, "PERMISSION_DENIED", "The API requires a quota project.");
+        }
         let filter = parameter(&request, "filter");
         let asks =
             |kind| filter == Some(&encoded(&format!("kind=\"{kind}\" AND resourceUrl=\"{url}\"")));

@@ -73,20 +73,9 @@ impl Relay {
     pub async fn start(upstream: &str) -> Self {
         let state = Arc::<Mutex<State>>::default();
         let (shared, upstream) = (state.clone(), upstream.to_owned());
-        // Some emulators close their connections without notice.
-        let client = Client::builder(TokioExecutor::new()).pool_max_idle_per_host(0).build_http();
-        let service = Service::serve_async((Ipv4Addr::LOCALHOST, 0).into(), move |mut request| {
+        let service = Service::serve_async((Ipv4Addr::LOCALHOST, 0).into(), move |request| {
             let refusal = shared.lock().unwrap().intercept(&request);
-            *request.uri_mut() = format!("{upstream}{}", request.uri()).parse().unwrap();
-            let forwarded = client.request(request.map(Full::new));
-            async move {
-                if let Some(refusal) = refusal {
-                    return refusal;
-                }
-                let (mut parts, body) = forwarded.await.unwrap().into_parts();
-                parts.headers.remove("transfer-encoding");
-                Response::from_parts(parts, Full::new(body.collect().await.unwrap().to_bytes()))
-            }
+            forward(refusal.map_or(Ok(upstream.clone()), |it| Err(it.into())), request)
         });
         Self { state, service: service.await }
     }
@@ -106,4 +95,20 @@ impl Relay {
     pub fn requests(&self) -> Vec<String> {
         self.state.lock().unwrap().requests.clone()
     }
+}
+
+/// Sends a request to a base URL, or returns the response that replaces it.
+pub(crate) async fn forward(
+    upstream: Result<String, Box<HttpResponse>>,
+    mut request: Request<Bytes>,
+) -> HttpResponse {
+    *request.uri_mut() = match upstream {
+        Ok(upstream) => format!("{upstream}{}", request.uri()).parse().unwrap(),
+        Err(response) => return *response,
+    };
+    // Some emulators close their connections without notice, so none is reused.
+    let client = Client::builder(TokioExecutor::new()).build_http();
+    let (mut parts, body) = client.request(request.map(Full::new)).await.unwrap().into_parts();
+    parts.headers.remove("transfer-encoding");
+    Response::from_parts(parts, Full::new(body.collect().await.unwrap().to_bytes()))
 }

@@ -52,12 +52,13 @@ impl Service {
         let url = format!("http://{}", listener.local_addr().unwrap());
         let answer = Arc::new(answer);
         let task = tokio::spawn(async move {
-            while let Ok((stream, _)) = listener.accept().await {
+            while let Ok((stream, peer)) = listener.accept().await {
                 let answer = answer.clone();
                 let service = service_fn(move |request: Request<Incoming>| {
                     let answer = answer.clone();
                     async move {
-                        let (parts, body) = request.into_parts();
+                        let (mut parts, body) = request.into_parts();
+                        parts.extensions.insert(peer);
                         let body = body.collect().await.unwrap().to_bytes();
                         Ok::<_, Infallible>(answer(Request::from_parts(parts, body)).await)
                     }

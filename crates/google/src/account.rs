@@ -1,5 +1,6 @@
 //! Google Cloud credentials.
 
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use google_cloud_auth::credentials::{Builder, CacheableResource, Credentials, mds};
@@ -17,7 +18,21 @@ const DEADLINE: Duration = Duration::from_secs(10);
 
 /// A Google Cloud identity, possibly anonymous. Google's library obtains and refreshes its tokens.
 #[derive(Clone)]
-pub struct Account(Option<Credentials>);
+pub struct Account(Option<Arc<TokenSource>>);
+
+struct TokenSource {
+    /// The metadata server, if it is not the default one.
+    endpoint: Option<String>,
+    credentials: Mutex<Credentials>,
+}
+
+fn load(endpoint: Option<&str>) -> Result<Credentials, NoAccount> {
+    let built = match endpoint {
+        Some(at) => mds::Builder::default().with_endpoint(at).with_scopes([SCOPE]).build(),
+        None => Builder::default().with_scopes([SCOPE]).build(),
+    };
+    built.map_err(|error| NoAccount(chain(&error)))
+}
 
 /// An error loading Google Cloud credentials.
 #[derive(Debug, thiserror::Error)]
@@ -35,8 +50,12 @@ impl Account {
     /// # Errors
     /// [`NoAccount`] if a credentials file cannot be used. A missing metadata server is detected by the first call.
     pub fn ambient() -> Result<Self, NoAccount> {
-        let built = Builder::default().with_scopes([SCOPE]).build();
-        built.map(|credentials| Self(Some(credentials))).map_err(|error| NoAccount(chain(&error)))
+        Self::new(None)
+    }
+
+    fn new(endpoint: Option<&str>) -> Result<Self, NoAccount> {
+        let credentials = Mutex::new(load(endpoint)?);
+        Ok(Self(Some(Arc::new(TokenSource { endpoint: endpoint.map(str::to_owned), credentials }))))
     }
 
     /// Uses the account of the metadata server at this address.
@@ -44,8 +63,7 @@ impl Account {
     /// # Errors
     /// [`NoAccount`] if the address is invalid.
     pub fn from_metadata_server(at: &str) -> Result<Self, NoAccount> {
-        let built = mds::Builder::default().with_endpoint(at).with_scopes([SCOPE]).build();
-        built.map(|credentials| Self(Some(credentials))).map_err(|error| NoAccount(chain(&error)))
+        Self::new(Some(at))
     }
 
     /// Returns an account without credentials, for emulators.
@@ -66,13 +84,33 @@ impl Account {
 
     /// Returns the authentication headers for a request.
     pub(crate) async fn headers(&self) -> Result<HeaderMap, KeyStorageError> {
-        let Some(credentials) = &self.0 else { return Ok(HeaderMap::new()) };
+        let Some(source) = &self.0 else { return Ok(HeaderMap::new()) };
+        // GKE's metadata server sometimes responds with 404 (divviup/prio-server#714).
+        match source.headers().await {
+            Err(KeyStorageError::Fatal(_)) => source.headers().await,
+            result => result,
+        }
+    }
+}
+
+impl TokenSource {
+    async fn headers(&self) -> Result<HeaderMap, KeyStorageError> {
+        let current = || self.credentials.lock().unwrap_or_else(PoisonError::into_inner);
+        let credentials = current().clone();
         match timeout(DEADLINE, credentials.headers(Extensions::new())).await {
             Ok(Ok(CacheableResource::New { data, .. })) => Ok(data),
             Ok(Ok(CacheableResource::NotModified)) => Err(KeyStorageError::Retryable(
                 "Google's auth library returned no token".to_owned(),
             )),
-            Ok(Err(error)) => Err(no_token(&error)),
+            Ok(Err(error)) => {
+                // After such an error, the library never refreshes these credentials again (`token_cache.rs`).
+                if !error.is_transient()
+                    && let Ok(fresh) = load(self.endpoint.as_deref())
+                {
+                    *current() = fresh;
+                }
+                Err(no_token(&error))
+            }
             Err(_) => Err(KeyStorageError::Retryable(format!(
                 "cannot get a Google Cloud token: timed out after {} s",
                 DEADLINE.as_secs()
@@ -88,7 +126,7 @@ fn no_token(error: &CredentialsError) -> KeyStorageError {
         cause = source;
     }
     let text = format!(
-        "cannot get a Google Cloud token: {cause}; without a metadata server, set \
+        "cannot get a Google Cloud token: {cause}; without a metadata server, run `gcloud auth application-default login`, or set \
          GOOGLE_APPLICATION_CREDENTIALS to a credentials file"
     );
     if error.is_transient() {

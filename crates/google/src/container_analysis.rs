@@ -12,7 +12,8 @@ use crate::{Account, NoClient};
 const NAME: &str = "Google Container Analysis";
 const ADDRESS: &str = "https://containeranalysis.googleapis.com";
 const NEEDS: &str = "the API containeranalysis.googleapis.com must be enabled, and the account needs the role \
-                     roles/containeranalysis.occurrences.viewer on the project";
+                     roles/containeranalysis.occurrences.viewer on the project; a user or an account of another \
+                     project also needs roles/serviceusage.serviceUsageConsumer";
 /// The maximum page size, in bytes. A page has up to 1000 occurrences of a few kilobytes each.
 const LARGEST_PAGE: usize = 32 << 20;
 
@@ -63,9 +64,22 @@ impl ContainerAnalysis {
         if let Some(page) = page {
             path += &format!("&pageToken={}", encoded(page));
         }
-        let (method, path) = (Method::GET, path.as_str());
-        let call = Call { act: &act, method, path, headers: &[], body: None, piece: LARGEST_PAGE };
-        let mut answer = self.0.call(call).await?;
+        let call = |headers| Call {
+            act: &act,
+            method: Method::GET,
+            path: &path,
+            headers,
+            body: None,
+            piece: LARGEST_PAGE,
+        };
+        // The API must be enabled in the caller's project, which a user lacks. Naming another needs one more role
+        // (<https://cloud.google.com/docs/quotas/set-quota-project>), so that is the second choice.
+        let quota_project =
+            [(http::HeaderName::from_static("x-goog-user-project"), project(image))];
+        let mut answer = self.0.call(call(&[])).await?;
+        if answer.status == 403 {
+            answer = self.0.call(call(&quota_project)).await?;
+        }
         match answer.status {
             200 => Ok(std::mem::take(&mut *answer.body)),
             _ => Err(self.0.refused(&act, &answer, NEEDS)),

@@ -5,14 +5,14 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::Method;
 use serde::{Deserialize, Serialize};
+use vaultyard_http::{Hidden, Reply};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::{GoogleKey, Web};
 use vaultyard_model::port::key_storage::{KeyEncryption, KeyStorage, KeyStorageError, WrappedKey};
 use zeroize::Zeroizing;
 
 use crate::checksum::Crc32c;
-use crate::hidden::Hidden;
-use crate::service::{Body, GoogleResponse, Service};
+use crate::service::{Body, Service};
 use crate::{Account, NoClient};
 
 const NAME: &str = "Google Cloud KMS";
@@ -79,7 +79,7 @@ impl GoogleKms {
         verb: &str,
         act: &str,
         request: &impl Serialize,
-    ) -> Result<GoogleResponse, KeyStorageError> {
+    ) -> Result<Reply, KeyStorageError> {
         let mut bytes = Zeroizing::new(Vec::with_capacity(ROOM));
         serde_json::to_writer(&mut *bytes, request).map_err(|_| {
             KeyStorageError::Fatal(format!("{NAME} cannot {act}: cannot build the request"))

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, Method, header};
+use http::{HeaderName, Method, Request, header};
 use serde::de::DeserializeOwned;
-use vaultyard_model::chain;
+use vaultyard_http::{NoClient, Reply, SendError, Transport};
 use vaultyard_model::cluster::Web;
 use vaultyard_model::port::key_storage::KeyStorageError;
 use zeroize::Zeroizing;
@@ -13,30 +13,15 @@ use zeroize::Zeroizing;
 use crate::Account;
 use crate::refusal::Refusal;
 
-/// The timeout for connecting, including the TLS handshake.
-const CONNECTING: Duration = Duration::from_secs(5);
-/// The timeout for a whole call. Objects are small, so retrying is better than waiting longer.
-const DEADLINE: Duration = Duration::from_secs(15);
-/// The timeout for a call that transfers a chunk of a large object.
-const DEADLINE_OF_PIECE: Duration = Duration::from_secs(120);
 /// The retry delays for a request that exceeded a quota. They cover a burst; callers retry after that.
 const QUOTA_DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1500)];
-/// The maximum response size, in bytes. The largest key object holds 255 shares.
-const LARGEST_ANSWER: usize = 1024 * 1024;
-/// The initial capacity of the response buffer, so that a response with a key is never reallocated.
-const ROOM: usize = 8 * 1024;
-
-/// The HTTP client cannot be created, because the system has no trusted CAs.
-#[derive(Debug, thiserror::Error)]
-#[error("cannot create an HTTPS client: {0}")]
-pub struct NoClient(String);
 
 /// A client for one service endpoint.
 pub(crate) struct Service {
     name: &'static str,
     base: String,
     account: Account,
-    http: reqwest::Client,
+    http: Transport,
 }
 
 /// An API request.
@@ -57,23 +42,14 @@ pub(crate) struct Body {
     pub(crate) bytes: Zeroizing<Vec<u8>>,
 }
 
-/// An API response.
-pub(crate) struct GoogleResponse {
-    pub(crate) status: u16,
-    pub(crate) headers: HeaderMap,
-    pub(crate) body: Zeroizing<Vec<u8>>,
+/// Returns whether the request exceeded a quota or rate limit, and so was not executed.
+fn is_over_quota(reply: &Reply) -> bool {
+    reply.status == 429 || reply.status == 403 && Refusal::parse(&reply.body).is_about_quota()
 }
 
-impl GoogleResponse {
-    /// Returns whether the request exceeded a quota or rate limit, and so was not executed.
-    fn is_over_quota(&self) -> bool {
-        self.status == 429 || self.status == 403 && Refusal::parse(&self.body).is_about_quota()
-    }
-
-    /// Returns whether the same request may succeed later.
-    pub(crate) fn is_transient(&self) -> bool {
-        matches!(self.status, 408 | 500..) || self.is_over_quota()
-    }
+/// Returns whether the same request may succeed later.
+pub(crate) fn is_transient(reply: &Reply) -> bool {
+    vaultyard_http::is_transient(reply.status) || is_over_quota(reply)
 }
 
 impl Service {
@@ -84,15 +60,7 @@ impl Service {
         other: Option<&Web>,
         account: Account,
     ) -> Result<Self, NoClient> {
-        // A proxy would see the credentials in a plain HTTP request.
-        let builder = reqwest::Client::builder();
-        let builder = if other.is_some_and(|it| !it.tls()) { builder.no_proxy() } else { builder };
-        let http = builder
-            .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
-            .redirect(reqwest::redirect::Policy::none())
-            .connect_timeout(CONNECTING)
-            .build()
-            .map_err(|error| NoClient(chain(&error)))?;
+        let http = Transport::new(other.is_none_or(Web::tls), None)?;
         let base = other.map_or_else(|| own.to_owned(), Web::to_string);
         Ok(Self { name, base, account, http })
     }
@@ -104,74 +72,51 @@ impl Service {
         method: Method,
         path: &str,
         body: Option<Body>,
-    ) -> Result<GoogleResponse, KeyStorageError> {
+    ) -> Result<Reply, KeyStorageError> {
         self.call(Call { act, method, path, headers: &[], body, piece: 0 }).await
     }
 
     /// Sends a request and reads the response, retrying on quota errors.
-    pub(crate) async fn call(&self, call: Call<'_>) -> Result<GoogleResponse, KeyStorageError> {
+    pub(crate) async fn call(&self, call: Call<'_>) -> Result<Reply, KeyStorageError> {
         let Call { act, method, path, headers, body, piece } = call;
-        let sent = body.as_ref().map_or(0, |body| body.bytes.len());
-        let is_small = sent.max(piece) <= LARGEST_ANSWER;
-        let mut request = self
-            .http
-            .request(method, format!("{}{path}", self.base))
-            .headers(self.account.headers().await?)
-            .timeout(if is_small { DEADLINE } else { DEADLINE_OF_PIECE });
-        for (name, value) in headers {
+        let mut request = Request::builder().method(method).uri(format!("{}{path}", self.base));
+        let credentials = self.account.headers().await?;
+        // The user's own quota project takes precedence.
+        for (name, value) in headers.iter().filter(|(name, _)| !credentials.contains_key(name)) {
             request = request.header(name, value);
         }
-        if let Some(Body { kind, bytes }) = body {
-            request = request.header(header::CONTENT_TYPE, kind).body(Bytes::from_owner(bytes));
-        }
-        for delay in QUOTA_DELAYS {
-            let Some(attempt) = request.try_clone() else { break };
-            let response = self.send(act, attempt, piece).await?;
-            if !response.is_over_quota() {
-                return Ok(response);
+        let request = match body {
+            Some(Body { kind, bytes }) => {
+                request.header(header::CONTENT_TYPE, kind).body(Bytes::from_owner(bytes))
             }
-            tokio::time::sleep(delay).await;
-        }
-        self.send(act, request, piece).await
-    }
-
-    async fn send(
-        &self,
-        act: &str,
-        request: reqwest::RequestBuilder,
-        piece: usize,
-    ) -> Result<GoogleResponse, KeyStorageError> {
-        let failed = |error: reqwest::Error| {
-            let error = error.without_url();
-            KeyStorageError::Retryable(format!("{} cannot {act}: {}", self.name, chain(&error)))
+            None => request.body(Bytes::new()),
         };
-        let mut response = request.send().await.map_err(failed)?;
-        let mut bytes = Zeroizing::new(Vec::with_capacity(ROOM));
-        while let Some(chunk) = response.chunk().await.map_err(failed)? {
-            if bytes.len() + chunk.len() > LARGEST_ANSWER.max(piece) {
-                return Err(self.odd(act, "the response is too large"));
+        let mut request = request.map_err(|error| self.odd(act, &error.to_string()))?;
+        request.headers_mut().extend(credentials);
+        let mut delays = QUOTA_DELAYS.into_iter();
+        loop {
+            let reply =
+                self.http.send(request.clone(), piece).await.map_err(|error| match error {
+                    SendError::TooLarge => self.odd(act, &error.to_string()),
+                    _ => KeyStorageError::Retryable(format!("{} cannot {act}: {error}", self.name)),
+                })?;
+            match delays.next().filter(|_| is_over_quota(&reply)) {
+                Some(delay) => tokio::time::sleep(delay).await,
+                None => return Ok(reply),
             }
-            bytes.extend_from_slice(&chunk);
         }
-        let (status, headers) = (response.status().as_u16(), response.headers().clone());
-        Ok(GoogleResponse { status, headers, body: bytes })
     }
 
     /// Converts a failed response into an error. `needs` states what the call requires.
-    pub(crate) fn refused(
-        &self,
-        act: &str,
-        answer: &GoogleResponse,
-        needs: &str,
-    ) -> KeyStorageError {
+    pub(crate) fn refused(&self, act: &str, answer: &Reply, needs: &str) -> KeyStorageError {
         let message = Refusal::parse(&answer.body).message.filter(|it| !it.is_empty());
         let message = message.as_deref().unwrap_or("no reason given");
         let text = format!("{} cannot {act}: HTTP {}: {message}", self.name, answer.status);
-        if answer.is_over_quota() {
+        if is_over_quota(answer) {
             KeyStorageError::Retryable(format!(
                 "{text}; if this persists, raise the project's quota"
             ))
-        } else if answer.is_transient() {
+        } else if is_transient(answer) {
             KeyStorageError::Retryable(text)
         } else {
             KeyStorageError::Fatal(format!("{text}; {needs}"))
@@ -199,12 +144,8 @@ impl Service {
     pub(crate) fn json<T: DeserializeOwned>(
         &self,
         act: &str,
-        answer: &GoogleResponse,
+        answer: &Reply,
     ) -> Result<T, KeyStorageError> {
-        // A parse error can quote the input, which may be a secret, so report only the position.
-        serde_json::from_slice(&answer.body).map_err(|wrong| {
-            let (line, column) = (wrong.line(), wrong.column());
-            self.odd(act, &format!("the response is malformed at line {line} column {column}"))
-        })
+        vaultyard_http::json(&answer.body).map_err(|reason| self.odd(act, &reason))
     }
 }

@@ -8,12 +8,13 @@ use async_trait::async_trait;
 use http::Method;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
+use vaultyard_http::Reply;
 use vaultyard_model::cluster::{Bucket, Prefix, Web};
 use vaultyard_model::port::key_storage::{Create, KeyStorageError, KeyStore, Object, ObjectName};
 use zeroize::Zeroizing;
 
 use crate::checksum::Crc32c;
-use crate::service::{Body, GoogleResponse, Service};
+use crate::service::{Body, Service};
 use crate::{Account, NoClient};
 
 const BYTES: &str = "application/octet-stream";
@@ -94,7 +95,7 @@ impl GoogleStorage {
         }
     }
 
-    fn object(&self, act: &str, answer: &GoogleResponse) -> Result<Object, KeyStorageError> {
+    fn object(&self, act: &str, answer: &Reply) -> Result<Object, KeyStorageError> {
         let header = |name| answer.headers.get(name).and_then(|value| value.to_str().ok());
         let generation = header("x-goog-generation").and_then(|text| text.parse().ok());
         let version =
@@ -131,7 +132,7 @@ impl GoogleStorage {
         }
     }
 
-    fn cannot_list(&self, act: &str, answer: &GoogleResponse) -> KeyStorageError {
+    fn cannot_list(&self, act: &str, answer: &Reply) -> KeyStorageError {
         let gone = "the bucket does not exist, and a missing bucket is not treated as empty";
         self.service.refused(act, answer, if answer.status == 404 { gone } else { NEEDS })
     }
@@ -149,12 +150,7 @@ impl GoogleStorage {
     }
 
     /// Verifies the checksum of a new object and returns its generation.
-    fn created(
-        &self,
-        act: &str,
-        answer: &GoogleResponse,
-        sent: Crc32c,
-    ) -> Result<u64, KeyStorageError> {
+    fn created(&self, act: &str, answer: &Reply, sent: Crc32c) -> Result<u64, KeyStorageError> {
         let described: Described = self.service.json(act, answer)?;
         if Crc32c::from_base64(&described.crc32c) != Some(sent) {
             return Err(KeyStorageError::Fatal(format!(
@@ -173,10 +169,10 @@ impl GoogleStorage {
         &self,
         place: &str,
         act: &str,
-        answer: &GoogleResponse,
+        answer: &Reply,
     ) -> Result<(), KeyStorageError> {
         let refused = Err(self.service.refused(act, answer, NEEDS));
-        if answer.status != 403 || answer.is_transient() {
+        if answer.status != 403 || crate::service::is_transient(answer) {
             return refused;
         }
         let look = format!("read the metadata of gs://{}/{place}", self.bucket);
@@ -184,7 +180,9 @@ impl GoogleStorage {
         let seen = self.service.ask(&look, Method::GET, &path, None).await?;
         match seen.status {
             200 => Ok(()),
-            _ if seen.is_transient() => Err(self.service.refused(&look, &seen, NEEDS)),
+            _ if crate::service::is_transient(&seen) => {
+                Err(self.service.refused(&look, &seen, NEEDS))
+            }
             _ => refused,
         }
     }

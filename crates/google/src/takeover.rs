@@ -4,10 +4,10 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
+use vaultyard_http::Hidden;
 use vaultyard_model::Secret;
 use vaultyard_model::port::key_storage::KeyStorageError;
 
-use crate::hidden::Hidden;
 use crate::{GoogleKms, GoogleStorage};
 
 const KEYS: &str = "unseal-keys.json.enc";

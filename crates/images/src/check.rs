@@ -111,6 +111,13 @@ pub async fn check(
     }
     let architecture = platform.as_ref().map(|platform| platform.architecture.as_str());
     let ours = database.findings(inventory, architecture, built_in, now)?;
+    // A scanner takes the commit version of a server's own module for an ancient release (hashicorp/vault#30685).
+    let is_misread = |it: &Finding| {
+        ["github.com/hashicorp/vault", "github.com/openbao/openbao"]
+            .contains(&it.package.name.as_str())
+            && it.package.version.trim_start_matches('v').starts_with("0.0.0-")
+    };
+    let theirs = theirs.into_iter().filter(|it| !is_misread(it)).collect();
     let found = merge(ours.found, theirs);
     let facts = Facts {
         inventory,

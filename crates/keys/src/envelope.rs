@@ -370,7 +370,7 @@ fn authenticated(context: &[u8], key_id: &str, wrapped_key: &[u8]) -> Vec<u8> {
     all
 }
 
-fn cipher(key: &Secret) -> Option<LessSafeKey> {
+pub(crate) fn cipher(key: &Secret) -> Option<LessSafeKey> {
     UnboundKey::new(&AES_256_GCM, key.expose()).ok().map(LessSafeKey::new)
 }
 

@@ -13,6 +13,7 @@
 //! [`initialise`] is tested against invariant 1 of ARCHITECTURE.md: a key is never lost.
 
 pub mod access;
+pub mod ca_backup;
 pub mod copy;
 pub mod encryption;
 pub mod envelope;

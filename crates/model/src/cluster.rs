@@ -112,7 +112,10 @@ impl Cluster {
     /// Returns whether AWS stores the keys or snapshots, or encrypts the keys.
     pub fn keeps_at_aws(&self) -> bool {
         self.keys.encryptions().any(|encryption| matches!(encryption, Encryption::AwsKms { .. }))
-            || self.stores().iter().any(|store| matches!(store, Store::S3 { .. }))
+            || self
+                .stores()
+                .iter()
+                .any(|store| matches!(store, Store::S3 { credentials_file: None, .. }))
     }
 
     /// Returns whether Azure stores the keys or snapshots, or encrypts the keys.
@@ -246,6 +249,7 @@ impl Keys {
     pub fn with_files_in(&self, folder: &Path) -> Self {
         let former = self.former_encryption.as_ref();
         Self {
+            store: self.store.with_file_in(folder),
             encryption: self.encryption.with_files_in(folder),
             former_encryption: former.map(|encryption| encryption.with_files_in(folder)),
             ..self.clone()

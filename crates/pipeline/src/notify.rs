@@ -75,7 +75,7 @@ fn client() -> Result<reqwest::Client, Failure> {
         307 | 308 => Policy::default().redirect(attempt),
         _ => attempt.stop(),
     });
-    reqwest::Client::builder().redirect(policy).timeout(TIMEOUT).build().map_err(failed)
+    vaultyard_http::builder().redirect(policy).timeout(TIMEOUT).build().map_err(failed)
 }
 
 /// Reads the secret: `whsec_` followed by base64, as Standard Webhooks specifies, or else raw bytes.

@@ -44,6 +44,8 @@ pub mod rollback_class;
 pub mod rollout;
 mod scale;
 pub mod shutdown;
+pub mod spread;
 pub mod status;
+pub mod survival;
 pub mod versions;
 pub mod watchdog;

@@ -170,6 +170,8 @@ operations! {
         [-      -      Refuse -      -      -      -];
     RotateCa: "certificates rotate-ca", Exempt("a compromised CA cannot wait for an approval"),
         [-      Refuse -      Refuse -      -      Refuse];
+    RestoreCa: "certificates restore-ca", Exempt(KEY_HOLDER),
+        [Refuse Refuse -      -      Refuse -      Refuse];
     RenewCertificate: "certificates renew", Exempt("it uses the issuer of the approved document"),
         [-      -      -      -      -      -      -];
     ApproveDnsDeletions: "dns approve", Exempt("it completes a change that was already accepted"),

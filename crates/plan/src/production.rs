@@ -94,6 +94,18 @@ pub fn gaps(cluster: &Cluster, known: ObservedFacts) -> Vec<Gap> {
             "spec.snapshots.store",
         ),
         gap(
+            !known.one_machine && !keys.store.is_a_bucket(),
+            "unseal keys only in Kubernetes",
+            "if Kubernetes is lost, no snapshot can be restored",
+            "spec.keys.store",
+        ),
+        gap(
+            !known.one_machine && !cluster.certificates.backup,
+            "no backup of the CA",
+            "a rebuilt cluster would have another CA",
+            "spec.certificates.backup",
+        ),
+        gap(
             cluster.audit.devices.is_empty(),
             "audit log stays on the volume",
             "rotation deletes old entries, and all are lost with the disk",
@@ -154,6 +166,7 @@ mod tests {
         cluster.snapshots.interval = Some(Duration::from_secs(3600));
         let (bucket, prefix) = (Bucket::new("snapshots").unwrap(), Prefix::new("vault").unwrap());
         cluster.snapshots.store = Store::GoogleStorage { bucket, prefix };
+        (cluster.keys.store, cluster.certificates.backup) = (cluster.snapshots.store.clone(), true);
         cluster.audit.devices.push(AuditDevice::Stdout);
         (cluster, ObservedFacts { one_machine: false, zones: Some(3), restore_tested: Some(true) })
     }
@@ -175,6 +188,11 @@ mod tests {
             cluster.keys.former_encryption = Some(Encryption::Local);
         };
         check(former, &["key stored with data"]);
+        check(
+            |cluster, _| cluster.keys.store = Store::KubernetesSecret,
+            &["unseal keys only in Kubernetes"],
+        );
+        check(|cluster, _| cluster.certificates.backup = false, &["no backup of the CA"]);
         check(|_, known| known.zones = Some(1), &["one zone"]);
         check(|_, known| (known.zones, known.restore_tested) = (None, None), &[]);
         let alone = |cluster: &mut Cluster, known: &mut ObservedFacts| {

@@ -113,6 +113,16 @@ macro_rules! reconciler_table {
         }, per_cluster: ownership::build;
         /// Renews certificates and makes the servers load them.
         CERTIFICATES = row("certificates", ReportScope::OfEveryServer);
+        /// Backs up the private CA in the key store, on Kubernetes.
+        CA_BACKUP = Row {
+            wanted: |cluster| cluster.certificates.backup,
+            condition: Some(Shown {
+                kind: ConditionType::CaBackedUp,
+                holds: ("Stored", "the private CA is in the key store and can be decrypted"),
+                waits: ["Failing"; 2],
+            }),
+            ..row("ca-backup", ReportScope::OfLeader)
+        };
         /// Reports the certificates and CAs that are about to expire.
         EXPIRY = Row {
             trusted: true,

@@ -93,11 +93,8 @@ impl Registries {
     pub fn new(settings: Settings, logins: Arc<dyn Logins>) -> Result<Self, NoRegistries> {
         let proxies = Arc::new(Proxies::new(|name| std::env::var(name).ok()));
         let for_client = proxies.clone();
-        let mut builder = reqwest::Client::builder()
+        let mut builder = vaultyard_http::builder()
             .proxy(reqwest::Proxy::custom(move |url| for_client.select(url).cloned()))
-            .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
-            // Redirects are followed manually, so that credentials go only to the registry.
-            .redirect(reqwest::redirect::Policy::none())
             // Use one connection for each blob. Multiplexed transfers would block each other.
             .http1_only()
             .connect_timeout(CONNECTING);

@@ -11,6 +11,7 @@ pub mod controllers;
 pub mod deletion_policy;
 pub mod deployment;
 mod extras;
+pub mod gitops;
 pub mod labels;
 pub mod names;
 mod namespace;
@@ -21,6 +22,7 @@ mod placement;
 pub mod pod;
 mod pod_disruption_budget;
 mod ports;
+pub mod probe_pod;
 pub mod pull_secrets;
 mod release;
 mod role;
@@ -70,7 +72,7 @@ pub fn installation(
     document: &Json,
 ) -> Vec<Object> {
     let names = Names::for_cluster(cluster);
-    let mut all: Vec<Object> = namespace::namespaces(&names).into();
+    let mut all: Vec<Object> = namespace::namespaces(cluster, &names).into();
     all.extend(shared(definition));
     all.extend(admission_policy::admission_policy(cluster, &names, release));
     all.extend(deletion_policy::deletion_policy(&names));
@@ -80,6 +82,7 @@ pub fn installation(
     all.extend(deployment::controllers(cluster, &names, release));
     all.push(vault_cluster::vault_cluster(&names, document));
     placement::annotate(cluster, &mut all);
+    gitops::protect_installation(&names, &mut all);
     all
 }
 
@@ -104,7 +107,7 @@ pub fn workload_of(
     let cluster = &cluster.with_replicas(servers);
     let names = Names::for_cluster(cluster);
     let mut all = vec![config_map::document(&names, document)];
-    all.extend(network_policy::application_policies(cluster, &names, &release.ports));
+    all.extend(network_policy::application_policies(cluster, &names, &release.ports_of(cluster)));
     all.push(service::servers(&names));
     all.push(service::proxy(cluster, &names));
     all.extend(pod_disruption_budget::for_servers(cluster, &names));
@@ -113,5 +116,6 @@ pub fn workload_of(
     all.push(deployment::proxy(cluster, &names, release));
     all.extend(optional::objects(cluster, &names));
     placement::annotate(cluster, &mut all);
+    gitops::protect_workload(&mut all);
     all
 }

@@ -67,7 +67,7 @@ async fn main() -> Result<(), Failure> {
         };
         let acme = Acme::new(directory, client)?;
         orders.spawn(async move {
-            let challenges = DnsChallenges { zone, servers };
+            let challenges = DnsChallenges { zone, servers, lag: std::time::Duration::ZERO };
             let new_order = CertificateOrder { names: &[name], replaces: None, renewal: None };
             let (began, memory) = (Instant::now(), Remembered::default());
             let way = (Challenge::Dns01, &challenges as _);

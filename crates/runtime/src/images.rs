@@ -1,7 +1,7 @@
 //! Access to registries and advisories with the credentials and settings of the current user.
 
 pub mod gate;
-mod google_scan;
+pub(crate) mod google_scan;
 pub mod remedies;
 pub(crate) mod version_table;
 
@@ -71,9 +71,11 @@ impl Logins for AtGoogle {
         if !is_registry_of_google(host) {
             return Ok(None);
         }
-        let Ok(account) = Account::ambient().map_err(failed) else { return Ok(None) };
+        let token = async { Account::ambient().map_err(failed)?.token().await.map_err(failed) };
         // Public images can be pulled without an account.
-        let Ok(password) = account.token().await else { return Ok(None) };
+        let report =
+            |failure: &Failure| eprintln!("Warning: using {host} without credentials: {failure}");
+        let Ok(password) = token.await.inspect_err(report) else { return Ok(None) };
         let login = Login::Password { user: GOOGLE_USER.to_owned(), password };
         Ok(Some(Credentials {
             login,

@@ -17,8 +17,8 @@ use vaultyard_keys::encryption::pkcs11::{ModuleKey, Pkcs11Encryption};
 use vaultyard_keys::encryption::transit::TransitEncryption;
 use vaultyard_model::ClusterName;
 use vaultyard_model::cluster::{
-    AwsRegion, AzureAccount, AzureContainer, Bucket, Encryption, GoogleKey, Keys, Prefix, Servers,
-    Store, Web,
+    AwsRegion, AzureAccount, AzureContainer, Bucket, CaBundle, Encryption, GoogleKey, Keys, Prefix,
+    Servers, Store, Web,
 };
 use vaultyard_model::port::key_storage::{KeyEncryption, KeyStore};
 use vaultyard_model::port::snapshots::SnapshotStore;
@@ -27,6 +27,8 @@ use self::shut::Shut;
 use crate::error::RuntimeError;
 use crate::failure::{Advice, Failure, bad_input, failed};
 use crate::system::{self, SystemRandom};
+
+const ACCESS_KEY: &str = "AWS_ACCESS_KEY_ID";
 
 /// The key store and the encryption of a cluster.
 pub type Opened = (Arc<dyn KeyStore>, Arc<dyn KeyEncryption>);
@@ -93,8 +95,14 @@ pub fn elsewhere(store: &Store) -> Result<Option<Arc<dyn KeyStore>>, Failure> {
     Ok(match store {
         Store::Directory { .. } | Store::KubernetesSecret => None,
         Store::GoogleStorage { bucket, prefix } => Some(Arc::new(google_store(bucket, prefix)?)),
-        Store::S3 { bucket, prefix, region, endpoint } => {
-            Some(Arc::new(s3_store(bucket, prefix, region, endpoint.as_ref())?))
+        Store::S3 { bucket, prefix, region, endpoint, credentials_file, ca_bundle } => {
+            Some(Arc::new(s3_store(
+                bucket,
+                prefix,
+                region,
+                (endpoint.as_ref(), ca_bundle.as_ref()),
+                credentials_file.as_deref(),
+            )?))
         }
         Store::AzureBlob { account, container, prefix, endpoint } => {
             Some(Arc::new(azure_store(account, container, prefix, endpoint.as_ref())?))
@@ -109,9 +117,14 @@ pub fn for_snapshots(store: &Store) -> Option<Arc<dyn SnapshotStore>> {
         Store::GoogleStorage { bucket, prefix } => {
             google_store(bucket, prefix).map(|store| Arc::new(store) as _)
         }
-        Store::S3 { bucket, prefix, region, endpoint } => {
-            s3_store(bucket, prefix, region, endpoint.as_ref()).map(|store| Arc::new(store) as _)
-        }
+        Store::S3 { bucket, prefix, region, endpoint, credentials_file, ca_bundle } => s3_store(
+            bucket,
+            prefix,
+            region,
+            (endpoint.as_ref(), ca_bundle.as_ref()),
+            credentials_file.as_deref(),
+        )
+        .map(|store| Arc::new(store) as _),
         Store::AzureBlob { account, container, prefix, endpoint } => {
             azure_store(account, container, prefix, endpoint.as_ref()).map(|it| Arc::new(it) as _)
         }
@@ -141,11 +154,22 @@ fn s3_store(
     bucket: &Bucket,
     prefix: &Prefix,
     region: &AwsRegion,
-    endpoint: Option<&Web>,
+    (endpoint, roots): (Option<&Web>, Option<&CaBundle>),
+    credentials: Option<&Path>,
 ) -> Result<S3, Failure> {
     let at = aws("AWS_ENDPOINT_URL_S3", endpoint)?;
     let (bucket, prefix) = (bucket.clone(), prefix.clone());
-    S3::new(account(region)?, region.clone(), at.as_ref(), bucket, prefix).map_err(failed)
+    // CI jobs and approvers have their own keys, in variables.
+    let account =
+        match credentials.filter(|it| it.exists() || system::variable(ACCESS_KEY).is_none()) {
+            Some(file) => vaultyard_aws::Account::from_file(file.to_owned()),
+            None => account(region)?,
+        };
+    match &at {
+        Some(at) => S3::compatible(account, region.clone(), (at, roots), bucket, prefix),
+        None => S3::new(account, region.clone(), None, bucket, prefix),
+    }
+    .map_err(failed)
 }
 
 fn azure_store(
@@ -223,15 +247,24 @@ pub async fn left_by_vault_init(
     Takeover { storage: &storage, kms: &kms }.read().await.map_err(failed)
 }
 
-/// Returns the ambient Google account, or the emulator that `variable` names. A token is never sent to an emulator.
+/// Returns the ambient Google account, or the emulator that `variable` names. An emulator gets only its own tokens.
 pub(crate) fn google(variable: &str) -> Result<(GoogleAccount, Option<Web>), Failure> {
     match address(variable, Web::for_emulator)? {
+        Some(at) if system::variable("GCE_METADATA_HOST") == Some(at.address().to_string()) => {
+            Ok((GoogleAccount::from_metadata_server(&at.to_string()).map_err(failed)?, Some(at)))
+        }
         Some(at) => Ok((GoogleAccount::anonymous(), Some(at))),
         None => Ok((GoogleAccount::ambient().map_err(failed)?, None)),
     }
 }
 
 pub(crate) fn account(region: &AwsRegion) -> Result<vaultyard_aws::Account, Failure> {
+    let others = [ACCESS_KEY, "AWS_WEB_IDENTITY_TOKEN_FILE"];
+    if system::variable("AWS_PROFILE").is_some()
+        && others.into_iter().all(|it| system::variable(it).is_none())
+    {
+        return Ok(vaultyard_aws::Account::from_cli());
+    }
     vaultyard_aws::Account::ambient(region).map_err(failed)
 }
 

@@ -32,6 +32,8 @@ pub mod rehearsal;
 pub mod repair;
 pub mod restore_test;
 pub mod rollback;
+pub mod secret_restore;
+pub mod services;
 pub mod settings;
 pub mod shell;
 pub mod snapshots;

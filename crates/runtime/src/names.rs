@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use vaultyard_aws::Route53;
 use vaultyard_azure::AzureDns;
@@ -40,6 +41,7 @@ pub struct Provider {
     pub zone: Arc<dyn DnsZone>,
     /// The zone's authoritative servers.
     pub servers: NameServers,
+    lag: Duration,
 }
 
 impl Provider {
@@ -88,13 +90,23 @@ impl Provider {
         };
         let listed = dns.provider.name_servers().iter().map(NameServer::address).cloned();
         let servers = NameServers { zone: zone.clone(), first, listed: listed.collect(), signer };
-        Ok(Some(Self { zone, servers }))
+        Ok(Some(Self { zone, servers, lag: anycast_lag(&dns.provider) }))
     }
 
     /// Returns a responder that writes ACME challenges to the zone.
     pub fn challenges(&self) -> DnsChallenges {
-        DnsChallenges { zone: self.zone.clone(), servers: self.servers.clone() }
+        DnsChallenges { zone: self.zone.clone(), servers: self.servers.clone(), lag: self.lag }
     }
+}
+
+/// Returns how long a change may take to reach all of a provider's sites. Certbot waits as long, and Route 53 and Azure
+/// document 60 seconds.
+fn anycast_lag(provider: &DnsProvider) -> Duration {
+    Duration::from_secs(match provider {
+        DnsProvider::GoogleCloudDns(_) | DnsProvider::Route53(_) | DnsProvider::AzureDns(_) => 60,
+        DnsProvider::Cloudflare(_) => 10,
+        DnsProvider::Embedded | DnsProvider::Rfc2136(_) | DnsProvider::PowerDns(_) => 0,
+    })
 }
 
 /// Returns the identity of this cluster instance in ownership records.

@@ -24,8 +24,9 @@ use crate::progress::Progress;
 
 /// The sections removed from a copy, which would otherwise impersonate the original or change its resources. The
 /// listed fields of each are kept.
-const OUTSIDE: [(&str, &[&str]); 13] = [
+const OUTSIDE: [(&str, &[&str]); 14] = [
     ("/spec/audit", &["file"]),
+    ("/spec/certificates/backup", &[]),
     ("/spec/certificates/public", &["privateCa"]),
     ("/spec/certificates/servers", &["privateCa"]),
     ("/spec/dns", &["zone", "host"]),

@@ -20,4 +20,5 @@ pub mod repository;
 pub mod restore;
 pub mod schedule;
 pub mod take;
+pub mod transfer;
 pub mod verify;

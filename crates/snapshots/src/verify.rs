@@ -93,12 +93,28 @@ pub async fn unlock(
     keys: &Generation,
     encryption: &dyn KeyEncryption,
 ) -> Result<(Header, Unlocked<BufReader<File>>), VerifyError> {
-    let of_file = |why| VerifyError::File { name: name.clone(), why };
+    unlock_file(open(repository, name).await?, name, (cluster, keys, encryption)).await
+}
+
+/// The cluster, the generation of its keys and its key encryption.
+pub type ClusterKeys<'a> = (&'a ClusterName, &'a Generation, &'a dyn KeyEncryption);
+
+pub(crate) async fn open(
+    repository: &SnapshotRepository,
+    name: &Name,
+) -> Result<BufReader<File>, VerifyError> {
     let found = repository.read(name).await;
     let found = found.map_err(|why| VerifyError::Unread { name: name.clone(), why })?;
-    let found = found
-        .ok_or_else(|| VerifyError::Missing { name: name.clone(), place: repository.describe() })?;
-    let opened = file::open(found).map_err(of_file)?;
+    found.ok_or_else(|| VerifyError::Missing { name: name.clone(), place: repository.describe() })
+}
+
+async fn unlock_file(
+    snapshot: BufReader<File>,
+    name: &Name,
+    (cluster, keys, encryption): ClusterKeys<'_>,
+) -> Result<(Header, Unlocked<BufReader<File>>), VerifyError> {
+    let of_file = |why| VerifyError::File { name: name.clone(), why };
+    let opened = file::open(snapshot).map_err(of_file)?;
     // The header is not authenticated yet, but a mismatch is an error either way.
     let header = opened.header().clone();
     if header.cluster != cluster.as_str() {
@@ -124,7 +140,15 @@ pub async fn verify(
     keys: &Generation,
     encryption: &dyn KeyEncryption,
 ) -> Result<Verified, VerifyError> {
-    let (header, unlocked) = unlock(repository, name, cluster, keys, encryption).await?;
+    verify_file(open(repository, name).await?, name, (cluster, keys, encryption)).await
+}
+
+pub(crate) async fn verify_file(
+    snapshot: BufReader<File>,
+    name: &Name,
+    keys: ClusterKeys<'_>,
+) -> Result<Verified, VerifyError> {
+    let (header, unlocked) = unlock_file(snapshot, name, keys).await?;
     let archive =
         unlocked.archive().map_err(|why| VerifyError::File { name: name.clone(), why })?;
     let checked = spawn_blocking(move || archive::check(archive)).await;

@@ -59,6 +59,17 @@ pub fn follow<T: Send + 'static>(
     changes(api, followed, read)
 }
 
+/// Like [`follow`], but for the objects with a label in one namespace.
+pub fn follow_labelled(
+    api: Api,
+    kind: Kind,
+    namespace: &str,
+    label: String,
+) -> impl Stream<Item = Result<Change<Value>, ApiError>> + Send + use<> {
+    let (title, path) = (format!("the {} in {namespace}", kind.plural), kind.path(Some(namespace)));
+    changes(api, Followed { title, kind, path, selector: Some(("labelSelector", label)) }, |it| it)
+}
+
 /// Like [`follow`], but for one object.
 pub(crate) fn follow_one(
     api: Api,
@@ -69,7 +80,7 @@ pub(crate) fn follow_one(
         title: object.to_string(),
         kind,
         path: object.collection(),
-        selector: Some(format!("metadata.name={}", object.name())),
+        selector: Some(("fieldSelector", format!("metadata.name={}", object.name()))),
     };
     changes(api, followed, move |mut object| {
         // List items omit their API version and kind.
@@ -84,7 +95,8 @@ struct Followed {
     title: String,
     kind: Kind,
     path: String,
-    selector: Option<String>,
+    /// A query parameter and its value.
+    selector: Option<(&'static str, String)>,
 }
 
 fn changes<T: Send + 'static>(
@@ -211,7 +223,7 @@ impl<T, R: Fn(Value) -> T> Follower<R> {
 
     fn call(&self, verb: &str, question: &[(&str, &str)]) -> Call<'static> {
         let Followed { kind, path, selector, .. } = &self.followed;
-        let selector = selector.as_deref().map(|selector| ("fieldSelector", selector));
+        let selector = selector.as_ref().map(|(name, value)| (*name, value.as_str()));
         let question: Vec<_> = selector.into_iter().chain(question.iter().copied()).collect();
         Call {
             act: self.act(verb),

@@ -58,6 +58,7 @@ impl SecretStore {
             ObjectName::Keys(attempt) => self.names.keys(numbered(*attempt)?),
             ObjectName::Rekey(number) => self.names.rekey(numbered(*number)?),
             ObjectName::Rekeyed(number) => self.names.rekeyed(numbered(*number)?),
+            ObjectName::Ca(number) => self.names.ca_backup(numbered(*number)?),
             // The Secrets are in the cluster's own namespace, and carry its labels.
             ObjectName::Owner(_) => return None,
         };

@@ -102,6 +102,7 @@ pub fn cluster(replicas: u64) -> Cluster {
         certificates: Certificates {
             given: None,
             ca_bundle: None,
+            backup: false,
             servers: PrivateCa { lifetime },
             public: Issuer::PrivateCa(PrivateCa { lifetime }),
         },

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use futures_util::stream::poll_fn;
-use http::{HeaderValue, Request, Response, header};
+use http::{HeaderValue, Method, Request, Response, header};
 use http_body_util::{BodyExt, Full, Limited, StreamBody};
 use hyper::body::{Frame, Incoming};
 use rustls::ClientConfig;
@@ -231,7 +231,14 @@ impl Client {
             Some(json) => Full::new(Bytes::from_owner(json.clone())),
             None => Full::default(),
         };
-        self.carrying(call, body.map_err(|never| match never {}).boxed_unsync())
+        let mut request =
+            self.carrying(call, body.map_err(|never| match never {}).boxed_unsync())?;
+        // hyper omits the header for an empty body, and Google's load balancers refuse that.
+        if call.body.is_none() && [Method::PUT, Method::POST, Method::PATCH].contains(&call.method)
+        {
+            request.headers_mut().insert(header::CONTENT_LENGTH, 0.into());
+        }
+        Ok(request)
     }
 
     fn carrying(&self, call: &Call<'_>, body: Carried) -> Result<Request<Carried>, Failed> {

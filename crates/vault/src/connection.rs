@@ -32,7 +32,8 @@ impl Transport {
     /// Returns the value of the `Host` header.
     pub(crate) fn host(&self) -> String {
         match self {
-            Self::Tls { address, .. } => address.to_string(),
+            // Most of Google's load balancers match the port too, and their rules have none.
+            Self::Tls { address, .. } => address.to_string().trim_end_matches(":443").to_owned(),
             Self::Unix { .. } => "localhost".to_owned(),
         }
     }

@@ -7,6 +7,7 @@ use std::process::Command;
 use vaultyard_emulators::bind::Bind;
 use vaultyard_emulators::google::Storage;
 use vaultyard_emulators::google_dns::FakeCloudDns;
+use vaultyard_emulators::google_iam::IamGateway;
 use vaultyard_emulators::google_kms::FakeKms;
 use vaultyard_emulators::pebble::Pebble;
 
@@ -20,9 +21,9 @@ pub struct Cloud {
     pub name_server: Ipv4Addr,
     /// The ACME server.
     pub pebble: Pebble,
-    storage: Storage,
-    kms: FakeKms,
-    dns: FakeCloudDns,
+    /// The only way to the Google services.
+    pub iam: IamGateway,
+    _services: (Storage, FakeKms, FakeCloudDns),
 }
 
 /// Adds an address to the test cluster's bridge, and returns it.
@@ -34,8 +35,24 @@ pub(super) fn bridge_address(last: u8) -> Ipv4Addr {
     address
 }
 
+/// Identifies a pod by its address, as Workload Identity does. The user is one of the deliverers.
+fn identity(client: std::net::IpAddr) -> String {
+    if !client.to_string().starts_with("10.244.") {
+        return "var.deliverers".to_owned();
+    }
+    let template =
+        "jsonpath=/ns/{.items[0].metadata.namespace}/sa/{.items[0].spec.serviceAccountName}";
+    let selector = format!("--field-selector=status.podIP={client}");
+    crate::wait("the pod has reported its address", std::time::Duration::from_secs(60), || {
+        let output = Said::from_command(
+            Command::new("kubectl").args(["get", "pods", "-A", &selector, "-o", template]),
+        );
+        (output.code == Some(0)).then_some(output.stdout)
+    })
+}
+
 impl Cloud {
-    /// Starts a project with these buckets and KMS keys. Its callers have a role on one DNS zone only.
+    /// Starts a project with these buckets and KMS keys. No caller has a role yet.
     ///
     /// # Panics
     /// If a service cannot be started.
@@ -47,20 +64,23 @@ impl Cloud {
             let bind = Bind::start_at((name_server, 53).into(), "example.test").await;
             let pebble = Pebble::start(BRIDGE.into(), bind.address).await;
             let dns = FakeCloudDns::start_at(https(201), project, Some(bind)).await;
-            dns.grant_only("everybody");
             let storage = Storage::start_at(https(202), buckets).await;
             let kms = FakeKms::start_at(https(203), keys).await;
-            Self { name_server, pebble, storage, kms, dns }
+            let upstreams = [&storage.url, kms.url(), dns.url()].map(str::to_owned);
+            let iam = IamGateway::start(https(204), upstreams, identity).await;
+            Self { name_server, pebble, iam, _services: (storage, kms, dns) }
         })
     }
 
     /// Returns the environment variables that point clients at the services.
     #[must_use]
     pub fn environment(&self) -> Vec<(String, String)> {
+        let url = self.iam.service.url.as_str();
         let all = [
-            ("STORAGE_EMULATOR_HOST", self.storage.url.as_str()),
-            ("CLOUDSDK_API_ENDPOINT_OVERRIDES_CLOUDKMS", self.kms.url()),
-            ("CLOUDSDK_API_ENDPOINT_OVERRIDES_DNS", self.dns.url()),
+            ("GCE_METADATA_HOST", url.trim_start_matches("http://")),
+            ("STORAGE_EMULATOR_HOST", url),
+            ("CLOUDSDK_API_ENDPOINT_OVERRIDES_CLOUDKMS", url),
+            ("CLOUDSDK_API_ENDPOINT_OVERRIDES_DNS", url),
         ];
         all.map(|(name, value)| (name.to_owned(), value.to_owned())).into()
     }

@@ -75,6 +75,14 @@ impl Machines {
         undo
     }
 
+    /// Gives cluster DNS the TTL of kube-dns, until the guard is dropped.
+    #[must_use]
+    pub fn cache_names_like_gke(&self) -> Undo<'_> {
+        let undo = Undo::by(self, tool(&["dns-ttl", "5"]));
+        self.tool(&["dns-ttl", "30"]);
+        undo
+    }
+
     /// Waits until a new Deployment gets its pods. After an API server outage, Kubernetes controllers take up to half a
     /// minute to reconnect.
     ///

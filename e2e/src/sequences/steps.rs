@@ -98,8 +98,13 @@ mod tests {
     fn every_operation_in_the_table_is_played_or_exempt() {
         let remedies = ["resume"];
         let read_only = ["login", "snapshot verify", "snapshot open"];
-        let need_another_cluster =
-            ["destroy", "snapshot import", "certificates renew", "dns approve"];
+        let need_another_cluster = [
+            "destroy",
+            "snapshot import",
+            "certificates renew",
+            "certificates restore-ca",
+            "dns approve",
+        ];
         let exempt = [&remedies[..], &read_only, &need_another_cluster].concat();
         let rows = include_str!("../../../docs/preconditions.md").lines();
         for (command, _) in rows.filter_map(|it| it.strip_prefix("| `")?.split_once('`')) {

@@ -50,7 +50,7 @@ pub(crate) fn rendered_objects_are_applied_by_kubectl_and_then_brought_up(cluste
     // kubectl resolves all kinds before it creates any object.
     let _ = apply(&cluster.definition());
     let said = apply(&rendered);
-    assert!(said.contains(&format!("statefulset.apps/{} ", cluster.name())), "{said}");
+    assert!(said.contains("vaultcluster.") && !said.contains("statefulset."), "{said}");
     // kubectl is a different field manager.
     let up = cluster.up(&["--adopt"]);
     assert_eq!(up.code, Some(0), "{up:#?}\n{}", cluster.all_there_is());

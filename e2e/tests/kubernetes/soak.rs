@@ -14,12 +14,15 @@ use crate::changes::{drains, rollouts, scale, vault, zones};
 use crate::permissions::needed;
 use crate::{key_stores, outages, pods, recovery};
 
+mod backups;
 mod clouds;
 mod delivery;
+mod gitops;
 mod gke;
 mod monitoring;
 mod plugins;
 mod released;
+mod spread;
 mod variants;
 
 /// Fields that other managers add to the document's ConfigMap are drift, and are removed before a pod sees them.

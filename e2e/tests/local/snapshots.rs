@@ -267,3 +267,22 @@ fn a_cluster_is_recovered_from_only_its_keys_and_a_snapshot() {
     let _ = cluster.home().run(&["snapshot", "take"]).done();
     let _ = cluster.home().run(&["snapshot", "verify", "--restore"]).done();
 }
+
+#[test]
+fn a_downloaded_snapshot_is_verified_and_restored() {
+    let cluster = Cluster::new();
+    let home = cluster.home();
+    let mount = r#"eval "$(vaultyard env)"; BAO_TOKEN=$(vaultyard login --print) bao secrets enable -path=later kv"#;
+    home.shell("cd; it=$(vaultyard snapshot take); vaultyard snapshot download $it copy; vaultyard snapshot delete $it --yes vault").done();
+    home.shell(mount).done();
+    let truncated =
+        home.shell("cd; head -c -1 copy > cut; vaultyard snapshot restore cut --yes vault");
+    assert_eq!(
+        (truncated.code, home.run(&["snapshot", "list", "--output", "json"]).done().trim()),
+        (Some(1), "[]"),
+        "{truncated:#?}"
+    );
+    home.shell("cd; vaultyard snapshot restore copy --without-test --yes vault").done();
+    // This mount succeeds only if the restore has removed the first one.
+    home.shell(mount).done();
+}

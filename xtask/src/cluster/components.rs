@@ -36,7 +36,7 @@ pub(super) fn make(
         start(layout, &node::kubelet(layout, programs, node))?;
         start(layout, &node::proxy(layout, programs, node))?;
     }
-    services::configure_dns(layout)?;
+    services::configure_dns(layout, "5")?;
     start(layout, &services::dns(layout, programs))?;
     let values = [("address", cluster.address), ("dns", &cluster.dns_service())];
     let objects = fill(include_str!("templates/objects.yaml"), &values);

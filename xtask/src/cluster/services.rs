@@ -18,10 +18,13 @@ pub(super) fn configure_registry(layout: &Layout) -> Result<(), String> {
 }
 
 /// Writes the configuration of CoreDNS.
-pub(super) fn configure_dns(layout: &Layout) -> Result<(), String> {
+pub(super) fn configure_dns(layout: &Layout, ttl: &str) -> Result<(), String> {
     let kubeconfig = layout.kubernetes("super-admin.conf");
-    let values =
-        [("address", layout.cluster.address), ("kubeconfig", &kubeconfig.to_string_lossy())];
+    let values = [
+        ("ttl", ttl),
+        ("address", layout.cluster.address),
+        ("kubeconfig", &kubeconfig.to_string_lossy()),
+    ];
     write(&dns_configuration(layout), fill(include_str!("templates/Corefile"), &values))
 }
 

@@ -32,6 +32,21 @@ pub(crate) fn azurite() -> Result<(), String> {
     )
 }
 
+/// Installs SeaweedFS, an S3-compatible store.
+pub(crate) fn seaweedfs() -> Result<(), String> {
+    let sha256 = "9267bfd6eaa3b3c0fd8278f28cca98b8f63c8593b1ab02b309aad26043445288";
+    super::conda::install(
+        "seaweedfs",
+        &[super::conda::Package {
+            name: "seaweedfs",
+            version: "4.18",
+            build: "hfc2019e_0",
+            sha256,
+        }],
+    )
+    .map(drop)
+}
+
 /// Builds fake-gcs-server unless it is cached.
 pub(crate) fn fake_gcs_server() -> Result<(), String> {
     let build = Build {

@@ -116,7 +116,7 @@ async fn roll_out(
     let authority = Reference::within(SECRET, names.operations(), &names.authority());
     if is_revived && matches!(api.get(&authority).await, Ok(None)) {
         return Err(Failure::text(Kind::Failed, format!("the controllers are running, but cannot renew any certificate: {authority} is missing"))
-            .hint("restore it from your backup; without one, move the data to a new cluster before the certificates expire"));
+            .hint("run `vaultyard certificates restore-ca`, or restore the Secret from your backup"));
     }
     // Not earlier: pods that still run the previous document need these objects.
     retire::unwanted(api, cluster, progress).await?;

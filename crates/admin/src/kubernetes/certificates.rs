@@ -13,10 +13,10 @@ use vaultyard_runtime::system::SystemClock;
 use vaultyard_target_kubernetes::Reference;
 use vaultyard_target_kubernetes::kind::SECRET;
 
-use super::Kubernetes;
+use super::{Kubernetes, restore_ca};
 use crate::Result;
 use crate::certificates::renewal::require_acme;
-use crate::certificates::{CertificateAdmin, Goal, PUBLIC, listed, read, rotation};
+use crate::certificates::{CaRestorePlan, CertificateAdmin, Goal, PUBLIC, listed, read, rotation};
 use crate::guard::perform;
 use crate::kubernetes::connect::ClusterHandle;
 
@@ -33,6 +33,14 @@ impl CertificateAdmin for Kubernetes {
         let cluster = self.cluster().await?;
         require_acme(&cluster.accepted().await?)?;
         cluster.annotate(RENEWAL, Some(&now.to_string())).await
+    }
+
+    async fn plan_ca_restore(&self, new: bool) -> Result<CaRestorePlan> {
+        restore_ca::plan(self.cluster().await?, new).await
+    }
+
+    async fn restore_ca(&self, plan: &CaRestorePlan, progress: &Progress) -> Result<()> {
+        perform(self, Operation::RestoreCa, restore_ca::run(self, plan, progress)).await
     }
 
     async fn rotate_ca(&self, goal: Goal, progress: &Progress) -> Result<Option<String>> {

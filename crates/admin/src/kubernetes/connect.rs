@@ -222,8 +222,8 @@ pub(super) async fn lacks_operations(api: &Api, names: &Names) -> bool {
 
 pub(super) fn operations_lost(names: &Names) -> String {
     format!(
-        "the namespace {} does not exist, so the controllers and the private CA are gone; create it, restore the Secret {} \
-         from your backup, and run `vaultyard up`",
+        "the namespace {} does not exist, so the controllers and the private CA are gone; run `vaultyard up`, and then \
+         `vaultyard certificates restore-ca` for the Secret {}",
         names.operations(),
         names.authority()
     )

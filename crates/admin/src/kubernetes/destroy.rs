@@ -3,7 +3,7 @@
 mod cluster_scoped;
 mod dns;
 mod namespaces;
-mod objects;
+pub(super) mod objects;
 mod remains;
 
 use std::time::Duration;
@@ -137,6 +137,13 @@ pub(super) async fn remove(
     for component in controllers::for_cluster(cluster).map(|controller| controller.component) {
         until_terminated(api, names, operations, component, progress, AGAIN).await?;
     }
+    retire::delete(
+        api,
+        cluster,
+        &vaultyard_render::kubernetes::gitops::objects(cluster),
+        &Progress::quiet(),
+    )
+    .await?;
     progress.done("the controllers are deleted");
 
     for object in workload(cluster, &release, &document.text).iter().rev() {

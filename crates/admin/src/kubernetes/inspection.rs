@@ -15,6 +15,7 @@ use vaultyard_target_kubernetes::kind::DEPLOYMENT;
 
 use super::{Kubernetes, document_check, logs};
 use crate::audit::MergedAudit;
+use crate::images::ImageOptions;
 use crate::kubernetes::connect::ClusterHandle;
 use crate::{InspectionAdmin, LogRequest, Print, Result};
 
@@ -31,6 +32,15 @@ impl InspectionAdmin for Kubernetes {
         progress: &Progress,
     ) -> Result<()> {
         document_check::run(self.api().await?, document, print, progress).await
+    }
+
+    async fn check_services(
+        &self,
+        document: &Document,
+        images: &ImageOptions,
+        progress: &Progress,
+    ) -> Result<Vec<crate::inspection::IdentityChecks>> {
+        super::services::run(self.api().await?, document, images, progress).await
     }
 
     async fn logs(

@@ -127,7 +127,15 @@ impl ClusterHandle {
         perform(self, operation, change).await
     }
 
-    async fn run_at_leader(&self, command: &str) -> Result<Secret> {
+    /// Returns the leader, or else the first server that responds.
+    pub(super) async fn any_server(&self) -> Result<String> {
+        let status = self.written_status().await?;
+        let first =
+            status.servers.iter().find(|it| it.initialized.is_some()).map(|it| it.name.as_str());
+        Ok(status.leader().or(first).map_or_else(|| self.names.server(0), str::to_owned))
+    }
+
+    pub(super) async fn run_at_leader(&self, command: &str) -> Result<Secret> {
         let status = self.status().await?;
         exec::run(
             &self.api,

@@ -16,8 +16,18 @@ pub(crate) async fn unwanted(
     cluster: &Cluster,
     progress: &Progress,
 ) -> Result<(), Failure> {
+    delete(api, cluster, &optional::unwanted(cluster), progress).await
+}
+
+/// Deletes those of these objects that exist and belong to this cluster.
+pub(super) async fn delete(
+    api: &Api,
+    cluster: &Cluster,
+    objects: &[vaultyard_render::kubernetes::Object],
+    progress: &Progress,
+) -> Result<(), Failure> {
     let owner = Owner::Cluster(cluster.name.as_str());
-    for reference in observe::ours(api, cluster, &optional::unwanted(cluster)).await? {
+    for reference in observe::ours(api, cluster, objects).await? {
         // Delete by UID, so that an object that has replaced ours is not affected.
         let found = api.get(&reference).await.map_err(failed)?;
         let Some(found) = found.filter(|found| owner.foreign(found).is_none()) else { continue };

@@ -43,6 +43,15 @@ impl SnapshotAdmin for Kubernetes {
         cluster.request_for(work, doing, progress).await
     }
 
+    async fn download_snapshot(&self, name: &str, output: &mut dyn std::io::Write) -> Result<()> {
+        super::transfer::download(self.cluster().await?, name, output).await
+    }
+
+    async fn upload_snapshot(&self, file: std::fs::File) -> Result<String> {
+        self.permit(Operation::RestoreSnapshot).await?;
+        super::transfer::upload(self.cluster().await?, file).await
+    }
+
     async fn delete_snapshot(&self, name: &str, progress: &Progress) -> Result<()> {
         let cluster = self.cluster().await?;
         let work = Work::DeleteSnapshot { name: cluster.snapshot(Some(name)).await?.name };

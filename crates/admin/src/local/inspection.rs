@@ -6,9 +6,11 @@ use vaultyard_daemon::address::Address;
 use vaultyard_runtime::document::Document;
 use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_runtime::progress::Progress;
+use vaultyard_runtime::services;
 
 use super::{Local, check, logs};
 use crate::audit::MergedAudit;
+use crate::images::ImageOptions;
 use crate::{InspectionAdmin, LogRequest, Print, Result};
 
 #[async_trait(?Send)]
@@ -21,6 +23,17 @@ impl InspectionAdmin for Local {
         _: &Progress,
     ) -> Result<()> {
         check::run(self, document, address, print).await
+    }
+
+    async fn check_services(
+        &self,
+        Document { cluster, .. }: &Document,
+        _: &ImageOptions,
+        _: &Progress,
+    ) -> Result<Vec<crate::inspection::IdentityChecks>> {
+        let all =
+            services::of_servers(cluster).await.into_iter().chain(services::of_dns(cluster).await);
+        Ok(vec![("The cluster, with your credentials".to_owned(), all.collect())])
     }
 
     async fn logs(&self, request: LogRequest<'_>, print: Print<'_>, _: &Progress) -> Result<()> {

@@ -17,6 +17,7 @@ use vaultyard_runtime::stops::Stops;
 use vaultyard_runtime::system::SystemClock;
 use vaultyard_snapshots::folder::StoredSnapshot;
 use vaultyard_snapshots::repository::SnapshotRepository;
+use vaultyard_snapshots::transfer;
 use vaultyard_vault::{Client, Login};
 
 use super::{Local, restore};
@@ -83,6 +84,26 @@ impl SnapshotAdmin for Local {
         let verified =
             verify_restorable(&name, &repository, cluster, &ring, &*key_storage.encryption).await?;
         Ok(found(&name, verified, None))
+    }
+
+    async fn download_snapshot(&self, name: &str, output: &mut dyn std::io::Write) -> Result<()> {
+        let (state, storage) = self.open_keys().await?;
+        let ring = storage.load_all(&state.document.cluster.name).await?;
+        let keys =
+            (&state.document.cluster.name, &ring.current().header.generation, &*storage.encryption);
+        transfer::download(&repository(&state)?, &named(name)?, keys, output).await.map_err(failed)
+    }
+
+    async fn upload_snapshot(&self, file: std::fs::File) -> Result<String> {
+        self.permit(Operation::RestoreSnapshot).await?;
+        let (state, storage) = self.open_keys().await?;
+        let ring = storage.load_all(&state.document.cluster.name).await?;
+        let keys =
+            (&state.document.cluster.name, &ring.current().header.generation, &*storage.encryption);
+        Ok(transfer::upload(&repository(&state)?, file, keys, SystemClock.now())
+            .await
+            .map_err(failed)?
+            .to_string())
     }
 
     async fn delete_snapshot(&self, name: &str, _: &Progress) -> Result<()> {

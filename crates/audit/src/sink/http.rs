@@ -1,7 +1,7 @@
 //! Posts entries to an HTTP endpoint.
 
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
-use reqwest::{Certificate, Client, StatusCode, redirect};
+use reqwest::{Certificate, Client, StatusCode};
 use vaultyard_model::chain;
 use vaultyard_model::cluster::{AuditHttp, BatchFormat};
 
@@ -27,12 +27,7 @@ impl HttpSink {
             value.set_sensitive(true);
             headers.append(HeaderName::try_from(name).map_err(|error| chain(&error))?, value);
         }
-        let mut client = Client::builder()
-            .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
-            .default_headers(headers)
-            // A redirect would send the entries and headers to an address that the document does not name.
-            .redirect(redirect::Policy::none())
-            .no_proxy();
+        let mut client = vaultyard_http::builder().default_headers(headers).no_proxy();
         if let Some(bundle) = &http.ca_bundle {
             let roots = Certificate::from_pem_bundle(bundle.as_str().as_bytes());
             client = client.tls_certs_only(roots.map_err(|error| chain(&error))?);

@@ -7,12 +7,13 @@ use http::{HeaderName, Method};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use vaultyard_http::Reply;
 use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore, Stored, source_error};
 use zeroize::Zeroizing;
 
 use super::{NEEDS, S3, checksum, only_new};
-use crate::service::{AwsResponse, Call};
+use crate::service::Call;
 
 /// A page of a bucket listing (`ListBucketResult`).
 #[derive(Deserialize)]
@@ -67,11 +68,7 @@ struct Upload<'a> {
 }
 
 impl S3 {
-    fn xml<T: DeserializeOwned>(
-        &self,
-        act: &str,
-        answer: &AwsResponse,
-    ) -> Result<T, KeyStorageError> {
+    fn xml<T: DeserializeOwned>(&self, act: &str, answer: &Reply) -> Result<T, KeyStorageError> {
         let read = quick_xml::de::from_reader(&**answer.body);
         read.map_err(|_| self.service.odd(act, "the response is not valid S3 XML"))
     }
@@ -171,7 +168,7 @@ impl SnapshotStore for S3 {
             let named = page.contents.into_iter().filter_map(|Content { key, size }| {
                 Some(Stored { name: key.strip_prefix(&folder)?.to_owned(), bytes: size })
             });
-            all.extend(named);
+            all.extend(named.filter(|it| it.name != super::MARKER));
             token = page.next_continuation_token.filter(|token| !token.is_empty());
             if token.is_none() {
                 return Ok(all);
@@ -204,6 +201,7 @@ impl SnapshotStore for S3 {
     }
 
     async fn create(&self, name: &str, pieces: &mut dyn Pieces) -> Result<bool, KeyStorageError> {
+        self.require_conditional_writes().await?;
         let first = pieces.next().await.map_err(source_error)?.unwrap_or_default();
         if pieces.length() <= PIECE as u64 {
             return self.put(name, &first).await;

@@ -224,3 +224,17 @@ async fn a_multipart_upload_succeeds_only_when_the_object_is_visible() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_store_that_ignores_conditional_writes_receives_no_object() {
+    let at = Service::serve(|it| {
+        xml(if it.uri().path().ends_with("/conditional-writes") { 200 } else { 500 }, "")
+    })
+    .await;
+    let (bucket, prefix) = (Bucket::new(BUCKET).unwrap(), Prefix::new("vault").unwrap());
+    let store =
+        S3::compatible(account(), region(), (&Web::new(&at.url).unwrap(), None), bucket, prefix)
+            .unwrap();
+    let refusal = store.create(&ObjectName::Keys(1), b"keys").await.unwrap_err();
+    assert!(refusal.to_string().contains("ignores conditional writes"), "{refusal}");
+}

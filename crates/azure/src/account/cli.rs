@@ -6,10 +6,11 @@ use std::time::Duration;
 use serde::Deserialize;
 use tokio::process::Command;
 use tokio::time::timeout;
+use vaultyard_http::{Hidden, json};
 use zeroize::Zeroizing;
 
 use super::{MARGIN, Token};
-use crate::transport::{Hidden, json, summary};
+use crate::text::summary;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 

@@ -9,13 +9,14 @@ use bytes::Bytes;
 use http::{Request, header};
 use percent_encoding::percent_encode;
 use serde::Deserialize;
+use vaultyard_http::{CAPACITY, Hidden, Reply, Transport, json};
 use vaultyard_model::Secret;
 use vaultyard_model::cluster::Web;
 use vaultyard_model::port::key_storage::KeyStorageError;
 use zeroize::Zeroizing;
 
 use super::Token;
-use crate::transport::{AzureResponse, CAPACITY, Hidden, RESERVED, Transport, json, summary};
+use crate::text::{RESERVED, summary};
 
 const JWT: &[u8] = b"urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 
@@ -91,8 +92,13 @@ impl Application {
             .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(Bytes::from_owner(form(&fields)));
         let request = request.map_err(|error| KeyStorageError::Fatal(text(&error.to_string())))?;
-        let response = self.transport.send(request, 0).await.map_err(retryable)?;
-        token(&response).map_err(|reason| match response.is_transient() {
+        let response = self
+            .transport
+            .send(request, 0)
+            .await
+            .map_err(|it| it.to_string())
+            .map_err(retryable)?;
+        token(&response).map_err(|reason| match vaultyard_http::is_transient(response.status) {
             true => retryable(reason),
             false => KeyStorageError::Fatal(format!("{}; {remedy}", text(&reason))),
         })
@@ -106,7 +112,13 @@ impl ManagedIdentity {
         fields.extend(self.client.as_ref().map(|client| ("client_id", client.as_bytes())));
         let url = format!("{}/metadata/identity/oauth2/token?{}", self.host, *form(&fields));
         let request = Request::get(url).header("metadata", "true").body(Bytes::new());
-        token(&self.transport.send(request.map_err(|error| error.to_string())?, 0).await?)
+        token(
+            &self
+                .transport
+                .send(request.map_err(|error| error.to_string())?, 0)
+                .await
+                .map_err(|it| it.to_string())?,
+        )
     }
 }
 
@@ -122,7 +134,7 @@ fn form(fields: &[(&str, &[u8])]) -> Zeroizing<String> {
     form
 }
 
-fn token(response: &AzureResponse) -> Result<Token, String> {
+fn token(response: &Reply) -> Result<Token, String> {
     if response.status != 200 {
         let TokenError { error_description } = json(&response.body).unwrap_or_default();
         let text = format!("HTTP {}: {}", response.status, summary(&error_description));

@@ -12,7 +12,7 @@ use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore, Stored, sou
 
 use super::{AzureBlob, ONLY_NEW, is_absent};
 use crate::service::Call;
-use crate::transport::RESERVED;
+use crate::text::RESERVED;
 
 /// The number of blobs per page. The default of 5,000 exceeds the size limit of a response.
 const PAGE: usize = 500;

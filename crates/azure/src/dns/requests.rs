@@ -3,13 +3,11 @@
 use http::Uri;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use tokio::time::{Instant, sleep};
+use vaultyard_http::{Reply, Throttle, json};
 use vaultyard_model::cluster::Web;
 use vaultyard_model::port::zone::ZoneError;
-use vaultyard_model::port::zone::throttle::Throttle;
 
 use crate::service::{Api, Call, Service};
-use crate::transport::{AzureResponse, json};
 use crate::{Account, NoClient};
 
 const ADDRESS: &str = "https://management.azure.com";
@@ -35,26 +33,12 @@ impl Requests {
     }
 
     /// Sends a request, and repeats it if it is throttled.
-    pub(super) async fn ask(&self, call: Call<'_>) -> Result<AzureResponse, ZoneError> {
-        if let Some(why) = self.throttle.blocked(Instant::now().into_std()) {
-            return Err(ZoneError::Retryable(self.service.cannot(call.act, why)));
-        }
-        let mut retries = 0;
-        loop {
-            let response = self.service.ask(call.clone()).await?;
-            if response.status != 429 {
-                return Ok(response);
-            }
-            let retry_after = response.headers.get("retry-after").and_then(|it| it.to_str().ok());
-            match self.throttle.record(retries, retry_after, Instant::now().into_std()) {
-                Some(delay) => sleep(delay).await,
-                None => return Ok(response),
-            }
-            retries += 1;
-        }
+    pub(super) async fn ask(&self, call: Call<'_>) -> Result<Reply, ZoneError> {
+        let blocked = |reason: &str| ZoneError::Retryable(self.service.cannot(call.act, reason));
+        self.throttle.send(|| async { Ok(self.service.ask(call.clone()).await?) }, blocked).await
     }
 
-    pub(super) async fn get(&self, act: &str, path: &str) -> Result<AzureResponse, ZoneError> {
+    pub(super) async fn get(&self, act: &str, path: &str) -> Result<Reply, ZoneError> {
         self.ask(Call { act, path, ..Call::default() }).await
     }
 
@@ -62,7 +46,7 @@ impl Requests {
     pub(super) fn parse<T: DeserializeOwned>(
         &self,
         act: &str,
-        response: &AzureResponse,
+        response: &Reply,
         needs: &str,
     ) -> Result<T, ZoneError> {
         if !matches!(response.status, 200 | 201) {

@@ -37,9 +37,7 @@ pub(super) struct Chain {
 
 impl Transport {
     pub(super) fn new(authorities: Option<&[u8]>) -> Result<Self, String> {
-        let mut builder = reqwest::Client::builder()
-            .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
-            .redirect(reqwest::redirect::Policy::none())
+        let mut builder = vaultyard_http::builder()
             .connect_timeout(CONNECTING)
             .timeout(DEADLINE)
             .https_only(true);

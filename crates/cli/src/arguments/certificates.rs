@@ -53,6 +53,18 @@ Examples:
   vaultyard certificates csr > vault-ca.csr
   vaultyard certificates csr --key next.key --subject '/DC=com/DC=example/CN=Vault CA' > next.csr")]
     Csr(Csr),
+    /// Restore the private CA from its backup, or replace a lost one (Kubernetes)
+    #[command(after_help = "\
+The backup is in the key store if spec.certificates.backup is set. A rebuilt cluster gets the CA of the cluster that it replaces. If \
+the pods trust another CA, they are all restarted, and requests fail meanwhile. If the command is interrupted, run it again.")]
+    RestoreCa {
+        /// Create a new CA instead of the lost one; clients need its root certificate
+        #[arg(long)]
+        new: bool,
+        /// Skip the confirmation prompt by giving the cluster's name
+        #[arg(long, value_name = "NAME")]
+        yes: Option<String>,
+    },
     /// Rotate the private CA without failing any request
     #[command(after_help = "\
 The first run creates a new CA, verifies it with a TLS handshake for every host name, and trusts it in addition to the old one. \

@@ -39,6 +39,13 @@ pub(crate) struct Init {
     /// The OpenBao image, as REPOSITORY@sha256:DIGEST; optional on GKE
     #[arg(long, value_name = "IMAGE", help_heading = IMAGES)]
     pub(crate) server_image: Option<String>,
+    /// An S3-compatible bucket for production's keys, CA and snapshots and for the pipeline, as https://HOST/BUCKET
+    /// (kubernetes, openshift)
+    #[arg(long, value_name = "URL")]
+    pub(crate) s3_bucket: Option<String>,
+    /// The CA certificates of that bucket's endpoint [default: the system's]
+    #[arg(long, value_name = "FILE", requires = "s3_bucket")]
+    pub(crate) s3_ca: Option<PathBuf>,
     /// The domain of a public DNS zone, or of OpenShift's router; production gets the host name vault.ZONE
     #[arg(long, value_name = "ZONE", help_heading = CLOUD)]
     pub(crate) domain: Option<String>,

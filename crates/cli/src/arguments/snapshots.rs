@@ -18,6 +18,18 @@ Restoring it requires this cluster's unseal keys, so back up both.")]
     Take,
     /// List the snapshots, oldest first
     List(Output),
+    /// Verify a snapshot, and save it to a file
+    #[command(after_help = "\
+The file stays encrypted. `vaultyard snapshot restore FILE` restores it in a cluster with the same name, unseal keys and key encryption.
+
+Example:
+  vaultyard snapshot download 20261129T225620Z vault.snapshot")]
+    Download {
+        /// The snapshot name, as `snapshot list` shows it
+        name: String,
+        /// The file to create [default: NAME.snapshot]
+        file: Option<PathBuf>,
+    },
     /// Run a shell or command against a temporary copy of a snapshot
     #[command(after_help = "\
 The copy runs on an isolated server, and is removed when the command exits. BAO_ADDR, BAO_CACERT, BAO_TOKEN and their VAULT_ \
@@ -46,7 +58,7 @@ Examples:
   vaultyard snapshot restore 20261129T225620Z --path secret/shop/database
   vaultyard snapshot restore 20261129T225620Z --path secret/shop/")]
     Restore {
-        /// The snapshot name, as `snapshot list` shows it
+        /// The snapshot name, as `snapshot list` shows it, or a file from `snapshot download`
         name: String,
         /// Restore only this KV secret, directory or mount; a trailing slash selects the directory if a secret has the same name
         #[arg(long)]

@@ -22,6 +22,17 @@ pub(super) async fn run(common: &Common, arguments: Certificates) -> Result<Exit
         Some(CertificatesCommand::Renew { timeout }) => {
             resumable(common, async |progress| renew(admin, timeout, progress).await).await?
         }
+        Some(CertificatesCommand::RestoreCa { new, yes }) => {
+            let plan = admin.plan_ca_restore(new).await?;
+            output::confirm_plan(
+                common,
+                &plan.warning(),
+                &admin.cluster_name().await?,
+                yes.as_deref(),
+                1,
+            )?;
+            resumable(common, async |progress| admin.restore_ca(&plan, progress).await).await?;
+        }
         Some(CertificatesCommand::RotateCa { finish, abort }) => {
             let goal = Goal::from_flags(finish, abort);
             if let Some(roots) =

@@ -1,6 +1,7 @@
 //! `vaultyard check`
 
 pub(super) mod production;
+pub(super) mod services;
 
 use super::settings::included::Included;
 use super::with_progress;

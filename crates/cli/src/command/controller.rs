@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use vaultyard_controllers::{
-    audit, certificates, cluster, images, key_commands, key_store, open_snapshot, prepare, prover,
-    proxy, reads, receiving, server_metrics, unsealer,
+    audit, ca_backup, certificates, cluster, images, key_commands, key_store, open_snapshot,
+    prepare, prover, proxy, reads, receiving, server_metrics, services, transfer, unsealer,
 };
 use vaultyard_runtime::failure::{Failure, cannot};
 use vaultyard_runtime::logging;
@@ -27,6 +27,10 @@ pub(super) fn run(verbose: u8, controller: Controller) -> Result<ExitCode, Failu
         Controller::RepairLogin => wait(key_commands::repair_login()),
         Controller::ReceiveSnapshot { bytes } => wait(receiving::receive(bytes)),
         Controller::OpenSnapshot { name } => wait(open_snapshot::run(&name)),
+        Controller::DownloadSnapshot { name } => wait(transfer::download(&name)),
+        Controller::UploadSnapshot { bytes } => wait(transfer::upload(bytes)),
+        Controller::CaBackup => wait(ca_backup::print()),
+        Controller::Probe { component, bytes } => wait(services::print(&component, bytes)),
         Controller::Reads => reads::print(),
         Controller::Audit { from, tail } => audit::print(from, tail),
         Controller::Metrics => wait(server_metrics::print()),

@@ -1,6 +1,7 @@
 //! `vaultyard init`: writes a repository that `deliver` can deploy.
 
 mod approvers;
+mod backup;
 mod cloud;
 mod directory;
 mod files;
@@ -45,6 +46,7 @@ pub(crate) fn run(common: &Common, arguments: &Init) -> Result<ExitCode, Failure
     let mut files = files::generate(&values);
     validate(&files, platform)?;
     files.push(File { path: PASSWORD, content: password()? });
+    files.extend(values.backup.as_ref().map(backup::Backup::identity_file));
     directory::create(&root, &files)?;
     output::note(common, next_steps::describe(&values, &arguments.directory, git_user.is_some()))
 }

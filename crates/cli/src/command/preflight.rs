@@ -55,6 +55,10 @@ fn subject(command: &Command) -> Subject {
             ..
         }) => Operation::RotateCa,
         Command::Certificates(Certificates {
+            command: Some(CertificatesCommand::RestoreCa { .. }),
+            ..
+        }) => Operation::RestoreCa,
+        Command::Certificates(Certificates {
             command: Some(CertificatesCommand::Renew { .. }),
             ..
         }) => Operation::RenewCertificate,

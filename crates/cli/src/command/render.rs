@@ -54,7 +54,7 @@ fn text(common: &Common, target: Target, arguments: &Render) -> Result<String, F
         };
     }
     if target == Target::Kubernetes {
-        return kubernetes::objects(common, file, &arguments.images);
+        return kubernetes::objects(common, file, &arguments.images, arguments.with_workloads);
     }
     let unknown =
         || Failure::text(Kind::Failed, "cannot find the path of the vaultyard executable");

@@ -1,6 +1,7 @@
 //! `vaultyard snapshot`
 
 mod contents;
+mod files;
 mod import;
 
 use std::process::ExitCode;
@@ -17,13 +18,18 @@ pub(super) async fn run(common: &Common, snapshot: &Snapshot) -> Result<ExitCode
     match (snapshot, common.target) {
         (Snapshot::Open { name, command }, _) => contents::open(common, name, command).await,
         (Snapshot::Restore { name, path: Some(path), yes, .. }, _) => {
-            contents::restore(common, name, path, yes.as_deref()).await
+            contents::restore(common, &files::stored(common, name).await?, path, yes.as_deref())
+                .await
         }
         (Snapshot::Restore { name, path: None, without_test, yes }, _) => {
-            restore(common, name, *without_test, yes.as_deref()).await
+            restore(common, &files::stored(common, name).await?, *without_test, yes.as_deref())
+                .await
         }
         (Snapshot::Import(arguments), Local) => import::local(common, arguments).await,
         (Snapshot::Import(arguments), Kubernetes) => import::kubernetes(common, arguments).await,
+        (Snapshot::Download { name, file }, _) => {
+            files::download(common, name, file.as_deref()).await
+        }
         (Snapshot::Take, _) => {
             let taken =
                 resumable(common, async |progress| common.admin().take_snapshot(progress).await)

@@ -15,6 +15,7 @@ use vaultyard_model::observed::{Observed, Probe, ProcessSeen, ServerSeen};
 use vaultyard_model::port::clock::Clock;
 use vaultyard_model::status::ControllerStatus;
 use vaultyard_model::{Cluster, ServerName, Zone};
+use vaultyard_plan::spread::Spread;
 use vaultyard_render::kubernetes::Names;
 use vaultyard_render::kubernetes::controllers::{CERTIFICATES, Controller, IMAGES};
 use vaultyard_render::kubernetes::pod::ZONE;
@@ -85,7 +86,7 @@ pub(super) fn workloads(api: &Api, names: &Names, scene: &Scene<'_>) -> SelectAl
 
 /// The state known from the API server, in addition to the unsealers' reports.
 pub(super) struct Scene<'a> {
-    cluster: &'a Cluster,
+    pub(super) cluster: &'a Cluster,
     /// The location of each server.
     pub(super) sites: Vec<Site>,
     /// The state of the other controllers.
@@ -101,6 +102,8 @@ pub(super) struct Scene<'a> {
     /// The servers whose claims are deleted as soon as their pods are.
     pub(super) terminating_volumes: BTreeSet<ServerName>,
     ready_proxies: u64,
+    /// Whether all proxies are up to date and ready.
+    pub(super) are_proxies_settled: bool,
 }
 
 impl<'a> Scene<'a> {
@@ -119,6 +122,7 @@ impl<'a> Scene<'a> {
             images: BTreeMap::new(),
             terminating_volumes: BTreeSet::new(),
             ready_proxies: 0,
+            are_proxies_settled: false,
         })
     }
 
@@ -145,6 +149,11 @@ impl<'a> Scene<'a> {
             }
             (_, Err(_)) => {}
             (Workload::Proxies, Ok(now)) => {
+                self.are_proxies_settled = now.as_ref().is_some_and(|it| {
+                    ["replicas", "updatedReplicas", "readyReplicas"]
+                        .iter()
+                        .all(|count| it["status"][count] == it["spec"]["replicas"])
+                });
                 let ready = now.and_then(|it| it["status"]["readyReplicas"].as_u64());
                 self.ready_proxies = ready.unwrap_or_default();
             }
@@ -188,6 +197,14 @@ impl<'a> Scene<'a> {
             site.zone = zone.or(site.zone.take());
             self.unlocated.remove(&site.name);
         }
+    }
+
+    /// Returns the spread of the servers, or only of those whose pods are ready.
+    pub(super) fn server_spread(&self, only_ready: bool) -> Spread {
+        Spread::new(self.sites.iter().filter_map(|site| {
+            let pod = self.pods.get(&site.name).filter(|it| !only_ready || pods::is_ready(it))?;
+            Some((site.zone.as_ref()?.as_str(), pod["spec"]["nodeName"].as_str()?))
+        }))
     }
 
     /// Returns the IP address of each server's pod, if it has one.

@@ -139,6 +139,7 @@ async fn look(
     let mut history = History { in_service, ..History::default() };
     let mut written = LastStatus::new(declared);
     let mut operations = Operations::new(declared);
+    let mut proxies = super::proxies::ProxyPlacement::new(context);
     let mut workloads = observe::workloads(&context.api, &context.names, &scene);
     timeout(STARTUP_TIMEOUT, scene.look_once(&mut workloads)).await.ok();
     let until = Instant::now() + STARTUP_TIMEOUT;
@@ -169,7 +170,7 @@ async fn look(
         let mut pause = BUSY;
         // A status without the rollout state could wrongly report readiness.
         if known || Instant::now() > until {
-            let status = build_status::status(Sources {
+            let mut status = build_status::status(Sources {
                 cluster,
                 url: sites::url(&context.names),
                 scene: &scene,
@@ -180,6 +181,9 @@ async fn look(
                 blocking_error: context.blocking_error.get(),
                 beside,
             });
+            status
+                .conditions
+                .extend(proxies.reconcile(context, &scene, !beside.paused && seen.serves()).await);
             history = history.after_phase(status.phase, false);
             let now = SystemClock.now();
             context.status.send_replace(Some(status.clone()));

@@ -30,6 +30,8 @@ pub struct DnsChallenges {
     pub zone: Arc<dyn DnsZone>,
     /// Its authoritative name servers.
     pub servers: NameServers,
+    /// How much longer the anycast instances that the CA reaches may need than those that answer here.
+    pub lag: Duration,
 }
 
 /// The record at which the ACME server looks for a host name's challenge responses.
@@ -145,6 +147,7 @@ impl Challenges for DnsChallenges {
         for (record, texts) in &written {
             record.propagated(texts).await?;
         }
+        tokio::time::sleep(self.lag).await;
         Ok(())
     }
 

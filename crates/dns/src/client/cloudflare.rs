@@ -5,16 +5,17 @@
 mod records;
 
 use async_trait::async_trait;
-use http::{Method, StatusCode};
+use http::Method;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
+use vaultyard_http::{NoClient, Reply};
 use vaultyard_model::cluster::{self, Visibility, Web};
 use vaultyard_model::port::zone::api::{ApiZone, Entry, HostedZone, Query, Selection, ZoneApi};
 use vaultyard_model::port::zone::{RecordName, RecordSet, ZoneError};
 use vaultyard_model::{DnsName, Secret};
 
 use self::records::{Batch, Record};
-use super::http::{JsonApi, JsonResponse, NoClient};
+use super::http::JsonApi;
 
 const ADDRESS: &str = "https://api.cloudflare.com";
 /// The error codes of a concurrent change: a record does not exist, conflicts with another one, or already exists.
@@ -95,11 +96,11 @@ impl Cloudflare {
     fn result<T: DeserializeOwned>(
         &self,
         act: &str,
-        response: &JsonResponse,
+        response: &Reply,
     ) -> Result<Envelope<T>, ZoneError> {
         let Outcome { success, errors } =
             serde_json::from_slice(&response.body).unwrap_or_default();
-        if success && response.status.is_success() {
+        if success && matches!(response.status, 200..300) {
             return self.0.parse(act, response);
         }
         let errors =
@@ -113,7 +114,7 @@ impl Cloudflare {
                 ZoneError::Moved(refused("another client has changed the zone").to_string())
             }
             _ if has(&INVALID) => refused(NEEDS_VALID),
-            StatusCode::NOT_FOUND => refused("check spec.dns.provider.cloudflare.zoneId"),
+            404 => refused("check spec.dns.provider.cloudflare.zoneId"),
             _ => refused(NEEDS),
         })
     }

@@ -6,17 +6,18 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
-use http::{Method, StatusCode};
+use http::Method;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use vaultyard_http::{NoClient, Reply};
 use vaultyard_model::cluster::Web;
 use vaultyard_model::port::zone::{
     DnsZone, RecordKind, RecordName, RecordSet, ZoneChange, ZoneError, text,
 };
 use vaultyard_model::{DnsName, Secret};
 
-use super::http::{JsonApi, JsonResponse, NoClient};
+use super::http::JsonApi;
 
 /// The path of the zones. The API calls its own server `localhost`.
 const ZONES: &str = "api/v1/servers/localhost/zones";
@@ -80,12 +81,10 @@ impl PowerDns {
         self.api.parse(act, &response)
     }
 
-    fn check(&self, act: &str, response: &JsonResponse) -> Result<(), ZoneError> {
+    fn check(&self, act: &str, response: &Reply) -> Result<(), ZoneError> {
         let advice = match response.status {
-            status if status.is_success() => return Ok(()),
-            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-                "the API key was rejected; check the server's `api-key` setting"
-            }
+            200..300 => return Ok(()),
+            401 | 403 => "the API key was rejected; check the server's `api-key` setting",
             _ => "see the server's log",
         };
         let Refusal { error } = serde_json::from_slice(&response.body).unwrap_or_default();

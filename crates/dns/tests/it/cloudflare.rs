@@ -139,7 +139,7 @@ async fn a_challenge_follows_a_cname_and_preserves_unquoted_text() {
     let solver = |zone: Arc<dyn DnsZone>| {
         let servers =
             NameServers { zone: zone.clone(), first: None, listed: Vec::new(), signer: None };
-        DnsChallenges { zone, servers }
+        DnsChallenges { zone, servers, lag: std::time::Duration::ZERO }
     };
     let (host, digest) = (DnsName::new(HOST).unwrap(), "digest".to_owned());
     let proofs = [Proof { host, token: String::new(), authorization: String::new(), digest }];

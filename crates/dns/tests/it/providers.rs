@@ -62,7 +62,7 @@ fn solver(zone: Arc<dyn DnsZone>, server: SocketAddr, key: Option<key_file::Key>
     let signer = key.map(|key| Signer { key, clock: clock() });
     let servers =
         NameServers { zone: zone.clone(), first: None, listed: vec![server.into()], signer };
-    DnsChallenges { zone, servers }
+    DnsChallenges { zone, servers, lag: std::time::Duration::ZERO }
 }
 
 /// Asserts that the host's challenge response is added at `record`, and that its removal restores the zone.
@@ -175,7 +175,11 @@ async fn a_server_that_refuses_is_reported_with_the_permission_to_grant() {
 async fn challenges_for_a_wildcard_and_its_domain_coexist_and_are_removed_separately() {
     let bind = Bind::start(HERE, ZONE).await;
     let zone = Arc::new(zone_of(&bind, Some(key_of(&bind))));
-    let challenges = DnsChallenges { zone: zone.clone(), servers: servers(&zone, &[&bind]) };
+    let challenges = DnsChallenges {
+        zone: zone.clone(),
+        servers: servers(&zone, &[&bind]),
+        lag: std::time::Duration::ZERO,
+    };
     let [others, own, wildcard] =
         ["others", "own", "wildcard"].map(|it| proof("vault.example.test", it));
     challenges.present(std::slice::from_ref(&others)).await.unwrap();

@@ -5,13 +5,14 @@ use async_trait::async_trait;
 use http::{HeaderName, Method, Uri, header};
 use percent_encoding::utf8_percent_encode;
 use serde::Deserialize;
+use vaultyard_http::Reply;
 use vaultyard_model::port::key_storage::KeyStorageError;
 use vaultyard_model::port::snapshots::{PIECE, Pieces, SnapshotStore, Stored, source_error};
 use zeroize::Zeroizing;
 
 use super::{BYTES, GoogleStorage, NEEDS, SEGMENT};
 use crate::checksum::Growing;
-use crate::service::{Body, Call, GoogleResponse};
+use crate::service::{Body, Call};
 
 /// The status of a resumable upload that expects more data.
 const GO_ON: u16 = 308;
@@ -58,7 +59,7 @@ impl GoogleStorage {
     fn demand_persisted(
         &self,
         act: &str,
-        answer: &GoogleResponse,
+        answer: &Reply,
         sent: u64,
     ) -> Result<(), KeyStorageError> {
         let range = answer.headers.get(header::RANGE).and_then(|range| range.to_str().ok());
@@ -77,7 +78,7 @@ impl GoogleStorage {
         path: &str,
         (from, whole): (u64, u64),
         bytes: Vec<u8>,
-    ) -> Result<GoogleResponse, KeyStorageError> {
+    ) -> Result<Reply, KeyStorageError> {
         let to = (from + bytes.len() as u64).saturating_sub(1);
         let range = [(header::CONTENT_RANGE, format!("bytes {from}-{to}/{whole}"))];
         let body = Some(Body { kind: BYTES, bytes: Zeroizing::new(bytes) });

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::json;
 use vaultyard_emulators::google::error;
 use vaultyard_emulators::google_kms::{FakeKms, Fault, KEY};
+use vaultyard_emulators::relay::{Refusal, Relay};
 use vaultyard_emulators::service::{Service, json};
 use vaultyard_google::Account;
 use vaultyard_model::Secret;
@@ -102,6 +103,17 @@ async fn the_platform_account_is_used_and_its_token_is_cached() {
         panic!("an anonymous client must not be able to use the key")
     };
     assert!(text.contains("cryptoKeyEncrypterDecrypter"), "{text}");
+}
+
+#[tokio::test]
+async fn an_account_recovers_from_a_404_of_the_metadata_server() {
+    let (kms, (metadata, _)) = (FakeKms::start().await, metadata_server("token").await);
+    let relay = Relay::start(&metadata.url).await;
+    relay.fail(0..1, 0..0, &Refusal::new(404, ""));
+    key_for(&kms, Account::from_metadata_server(relay.url()).unwrap())
+        .wrap_key(&data_key(), b"c")
+        .await
+        .unwrap();
 }
 
 #[tokio::test]

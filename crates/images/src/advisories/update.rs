@@ -152,8 +152,8 @@ pub async fn update_from_export(
 }
 
 fn client() -> Result<Client, UpdateError> {
-    Client::builder()
-        .user_agent(concat!("vaultyard/", env!("CARGO_PKG_VERSION")))
+    vaultyard_http::builder()
+        .redirect(reqwest::redirect::Policy::default())
         .connect_timeout(CONNECTING)
         .read_timeout(SILENCE)
         .build()

@@ -44,6 +44,16 @@ pub enum AgeError {
 }
 
 impl AgeEncryption {
+    /// Generates an identity, and returns it with its recipient.
+    pub fn generate_identity() -> (Secret, String) {
+        let identity = x25519::Identity::generate();
+        let text = identity.to_string();
+        (
+            Secret::new(age::secrecy::ExposeSecret::expose_secret(&text).into()),
+            identity.to_public().to_string(),
+        )
+    }
+
     /// Creates a backend that encrypts to all `recipients` and decrypts with `identity_file`, read on each use.
     ///
     /// # Errors

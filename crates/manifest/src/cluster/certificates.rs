@@ -18,6 +18,7 @@ pub(super) fn certificates(certificates: &Certificates) -> Result<cluster::Certi
         },
         public: issuer(&certificates.public)?,
         ca_bundle: optional(&certificates.ca_bundle)?,
+        backup: certificates.backup.unwrap_or_default(),
     })
 }
 

@@ -100,6 +100,8 @@ pub(crate) fn bucket(
         prefix: optional(&wanted.prefix)?.unwrap_or(own),
         region: wanted.region.value()?,
         endpoint: optional(&wanted.endpoint)?,
+        credentials_file: optional(&wanted.credentials_file)?,
+        ca_bundle: optional(&wanted.ca_bundle)?,
     }))
 }
 

@@ -22,6 +22,11 @@ pub(crate) struct Certificates {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the system's CAs"))]
     pub(crate) ca_bundle: Option<FormattedString<CaBundle>>,
+    /// Whether to back up the private CA in `spec.keys.store`, encrypted with `spec.keys.encryption`, for `vaultyard
+    /// certificates restore-ca`. It has no effect on one machine, where the CA is in the state directory.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "false"))]
+    pub(crate) backup: Option<bool>,
 }
 
 /// The issuer of certificates that only the cluster's components need to trust.

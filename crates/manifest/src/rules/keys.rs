@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use vaultyard_model::cluster::KeyFile;
+
 use super::{Rule, Rules};
 use crate::cluster;
 use crate::document::{Keys, Spec};
@@ -50,8 +52,15 @@ impl Rules<'_, '_> {
         let of_seals = seals
             .iter()
             .flat_map(|(field, it)| it.files().into_iter().map(move |file| (field, file)));
+        let stores = [("keys", &spec.keys.store.s3), ("snapshots", &spec.snapshots.store.s3)];
+        let stores = Vec::from_iter(stores.into_iter().filter_map(|(field, it)| {
+            Some((format!("{field}.store"), it.as_ref()?.credentials_file.as_ref()?.value().ok()?))
+        }));
+        let of_stores = stores
+            .iter()
+            .map(|(field, path)| (field, KeyFile { field: "s3.credentialsFile", path }));
         let mut entries = BTreeMap::new();
-        for (field, file) in of_keys.chain(of_seals) {
+        for (field, file) in of_keys.chain(of_seals).chain(of_stores) {
             let involved = format!("spec.{field}.{}", file.field);
             let Some(entry) = file.entry() else {
                 let name = file.path.file_name().unwrap_or(file.path.as_os_str());

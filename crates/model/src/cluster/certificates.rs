@@ -16,6 +16,8 @@ pub struct Certificates {
     pub public: Issuer,
     /// The CAs that clients trust for the host name, instead of the system's.
     pub ca_bundle: Option<CaBundle>,
+    /// Whether the private CA is backed up in the key store.
+    pub backup: bool,
 }
 
 /// CA certificates in PEM format.

@@ -113,6 +113,10 @@ pub enum Store {
         region: AwsRegion,
         /// A custom endpoint.
         endpoint: Option<Web>,
+        /// The file with an access key, which replaces the cloud identity.
+        credentials_file: Option<PathBuf>,
+        /// The CAs of the endpoint, instead of the system's.
+        ca_bundle: Option<super::CaBundle>,
     },
     /// A container in Azure Blob Storage.
     AzureBlob {
@@ -138,7 +142,7 @@ pub const TRANSIT_AUDIENCE: &str = "vault";
 /// A user-provided file that the document refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KeyFile<'a> {
-    /// The field that refers to it, relative to `spec.keys.encryption` or `spec.seal`.
+    /// The field that refers to it, relative to its encryption, seal or store.
     pub field: &'static str,
     /// Its path on one machine.
     pub path: &'a Path,
@@ -250,6 +254,22 @@ impl fmt::Display for Encryption {
 }
 
 impl Store {
+    /// Returns the file that the user must provide.
+    pub fn file(&self) -> Option<KeyFile<'_>> {
+        let Self::S3 { credentials_file: Some(path), .. } = self else { return None };
+        Some(KeyFile { field: "s3.credentialsFile", path })
+    }
+
+    /// Returns a copy with its [`Self::file`] in this directory.
+    #[must_use]
+    pub fn with_file_in(&self, directory: &Path) -> Self {
+        let mut moved = self.clone();
+        if let Self::S3 { credentials_file, .. } = &mut moved {
+            *credentials_file = self.file().map(|it| it.moved_to(directory));
+        }
+        moved
+    }
+
     /// Returns whether the store is an external bucket, whose contents outlive the cluster.
     pub fn is_a_bucket(&self) -> bool {
         matches!(self, Self::GoogleStorage { .. } | Self::S3 { .. } | Self::AzureBlob { .. })

@@ -134,6 +134,8 @@ pub enum ObjectName {
     Rekeyed(u32),
     /// The n-th record of which cluster instance owns the store. The last one counts.
     Owner(u32),
+    /// The n-th encrypted backup of the private CA.
+    Ca(u32),
 }
 
 impl std::fmt::Display for ObjectName {
@@ -144,6 +146,7 @@ impl std::fmt::Display for ObjectName {
             Self::Keys(attempt) => write!(f, "keys-{attempt:04}.json"),
             Self::Rekey(number) => write!(f, "rekey-{number:04}.json"),
             Self::Rekeyed(number) => write!(f, "rekeyed-{number:04}.json"),
+            Self::Ca(number) => write!(f, "ca-{number:04}.json"),
             Self::Owner(number) => write!(f, "owner-{number:04}.json"),
         }
     }

@@ -2,7 +2,6 @@
 
 pub mod api;
 pub mod text;
-pub mod throttle;
 
 use std::collections::BTreeSet;
 use std::fmt;

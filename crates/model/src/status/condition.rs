@@ -32,7 +32,7 @@ condition_types! {
         StoresOwned, CertificatesValid, PublicCertificate, NamesPublished, Reachable,
         PluginsRunning, SnapshotRestored, ImagesAllowed, SettingsInSync, AuditDelivered,
         ServiceAccountLogins, WithinCapacity, ProductionReady, OptionalObjectsApplied, ExtraContainersHealthy,
-        VolumesIntact;
+        VolumesIntact, ProxiesSpread, CaBackedUp;
     false => Sealed, Paused, SealUndone, KeyBesideData, KnownVulnerabilities,
         DriftCorrected, Reconciling, Stalled;
 }

@@ -49,6 +49,20 @@ enum Outcome {
 }
 
 impl Repository {
+    /// Tests the permission to push, by starting an upload. The registry discards it when it expires.
+    ///
+    /// # Errors
+    /// Fails if the registry refuses.
+    pub async fn probe_push(&self) -> Result<(), StoreError> {
+        let (act, path) = ("start an upload", self.path("blobs/uploads/"));
+        let response = self.ask(&post(act, &path, &self.push())).await?;
+        if response.status() == StatusCode::ACCEPTED {
+            Ok(())
+        } else {
+            Err(self.refused(act, response).await)
+        }
+    }
+
     pub(crate) async fn put_blob(&self, feed: &mut Feed<'_>) -> Result<Arrival, StoreError> {
         let blob = feed.blob();
         let act = format!("upload {}", blob.digest);

@@ -13,6 +13,9 @@ metadata:
   name: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: Namespace
@@ -28,6 +31,9 @@ metadata:
   name: vault-operations
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -154,6 +160,40 @@ rules:
   verbs:
   - patch
   - update
+- apiGroups:
+  - cloud.google.com
+  resources:
+  - backendconfigs
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - networking.gke.io
+  resources:
+  - frontendconfigs
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - monitoring.googleapis.com
+  resources:
+  - podmonitorings
+  - rules
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -166,6 +206,9 @@ metadata:
   name: vaultyard-vault-vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -270,6 +313,9 @@ metadata:
   name: vaultyard-vault-vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   matchResources:
     matchPolicy: Equivalent
@@ -292,12 +338,15 @@ metadata:
   name: vaultyard-vault-vault-keep-keys
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   failurePolicy: Fail
   matchConditions:
   - expression: >-
       oldObject.metadata.name in
-      ["vault-key-encryption","vault-intent-0001","vault-intent-0002","vault-intent-0003","vault-intent-0004","vault-intent-0005","vault-intent-0006","vault-intent-0007","vault-intent-0008","vault-intent-0009","vault-intent-0010","vault-intent-0011","vault-intent-0012","vault-intent-0013","vault-intent-0014","vault-intent-0015","vault-intent-0016","vault-intent-0017","vault-intent-0018","vault-intent-0019","vault-intent-0020","vault-intent-0021","vault-intent-0022","vault-intent-0023","vault-intent-0024","vault-intent-0025","vault-intent-0026","vault-intent-0027","vault-intent-0028","vault-intent-0029","vault-intent-0030","vault-intent-0031","vault-intent-0032","vault-keys-0001","vault-keys-0002","vault-keys-0003","vault-keys-0004","vault-keys-0005","vault-keys-0006","vault-keys-0007","vault-keys-0008","vault-keys-0009","vault-keys-0010","vault-keys-0011","vault-keys-0012","vault-keys-0013","vault-keys-0014","vault-keys-0015","vault-keys-0016","vault-keys-0017","vault-keys-0018","vault-keys-0019","vault-keys-0020","vault-keys-0021","vault-keys-0022","vault-keys-0023","vault-keys-0024","vault-keys-0025","vault-keys-0026","vault-keys-0027","vault-keys-0028","vault-keys-0029","vault-keys-0030","vault-keys-0031","vault-keys-0032","vault-rekey-0001","vault-rekey-0002","vault-rekey-0003","vault-rekey-0004","vault-rekey-0005","vault-rekey-0006","vault-rekey-0007","vault-rekey-0008","vault-rekey-0009","vault-rekey-0010","vault-rekey-0011","vault-rekey-0012","vault-rekey-0013","vault-rekey-0014","vault-rekey-0015","vault-rekey-0016","vault-rekey-0017","vault-rekey-0018","vault-rekey-0019","vault-rekey-0020","vault-rekey-0021","vault-rekey-0022","vault-rekey-0023","vault-rekey-0024","vault-rekey-0025","vault-rekey-0026","vault-rekey-0027","vault-rekey-0028","vault-rekey-0029","vault-rekey-0030","vault-rekey-0031","vault-rekey-0032","vault-rekeyed-0001","vault-rekeyed-0002","vault-rekeyed-0003","vault-rekeyed-0004","vault-rekeyed-0005","vault-rekeyed-0006","vault-rekeyed-0007","vault-rekeyed-0008","vault-rekeyed-0009","vault-rekeyed-0010","vault-rekeyed-0011","vault-rekeyed-0012","vault-rekeyed-0013","vault-rekeyed-0014","vault-rekeyed-0015","vault-rekeyed-0016","vault-rekeyed-0017","vault-rekeyed-0018","vault-rekeyed-0019","vault-rekeyed-0020","vault-rekeyed-0021","vault-rekeyed-0022","vault-rekeyed-0023","vault-rekeyed-0024","vault-rekeyed-0025","vault-rekeyed-0026","vault-rekeyed-0027","vault-rekeyed-0028","vault-rekeyed-0029","vault-rekeyed-0030","vault-rekeyed-0031","vault-rekeyed-0032","vault-authority"]
+      ["vault-key-encryption","vault-intent-0001","vault-intent-0002","vault-intent-0003","vault-intent-0004","vault-intent-0005","vault-intent-0006","vault-intent-0007","vault-intent-0008","vault-intent-0009","vault-intent-0010","vault-intent-0011","vault-intent-0012","vault-intent-0013","vault-intent-0014","vault-intent-0015","vault-intent-0016","vault-intent-0017","vault-intent-0018","vault-intent-0019","vault-intent-0020","vault-intent-0021","vault-intent-0022","vault-intent-0023","vault-intent-0024","vault-intent-0025","vault-intent-0026","vault-intent-0027","vault-intent-0028","vault-intent-0029","vault-intent-0030","vault-intent-0031","vault-intent-0032","vault-keys-0001","vault-keys-0002","vault-keys-0003","vault-keys-0004","vault-keys-0005","vault-keys-0006","vault-keys-0007","vault-keys-0008","vault-keys-0009","vault-keys-0010","vault-keys-0011","vault-keys-0012","vault-keys-0013","vault-keys-0014","vault-keys-0015","vault-keys-0016","vault-keys-0017","vault-keys-0018","vault-keys-0019","vault-keys-0020","vault-keys-0021","vault-keys-0022","vault-keys-0023","vault-keys-0024","vault-keys-0025","vault-keys-0026","vault-keys-0027","vault-keys-0028","vault-keys-0029","vault-keys-0030","vault-keys-0031","vault-keys-0032","vault-rekey-0001","vault-rekey-0002","vault-rekey-0003","vault-rekey-0004","vault-rekey-0005","vault-rekey-0006","vault-rekey-0007","vault-rekey-0008","vault-rekey-0009","vault-rekey-0010","vault-rekey-0011","vault-rekey-0012","vault-rekey-0013","vault-rekey-0014","vault-rekey-0015","vault-rekey-0016","vault-rekey-0017","vault-rekey-0018","vault-rekey-0019","vault-rekey-0020","vault-rekey-0021","vault-rekey-0022","vault-rekey-0023","vault-rekey-0024","vault-rekey-0025","vault-rekey-0026","vault-rekey-0027","vault-rekey-0028","vault-rekey-0029","vault-rekey-0030","vault-rekey-0031","vault-rekey-0032","vault-rekeyed-0001","vault-rekeyed-0002","vault-rekeyed-0003","vault-rekeyed-0004","vault-rekeyed-0005","vault-rekeyed-0006","vault-rekeyed-0007","vault-rekeyed-0008","vault-rekeyed-0009","vault-rekeyed-0010","vault-rekeyed-0011","vault-rekeyed-0012","vault-rekeyed-0013","vault-rekeyed-0014","vault-rekeyed-0015","vault-rekeyed-0016","vault-rekeyed-0017","vault-rekeyed-0018","vault-rekeyed-0019","vault-rekeyed-0020","vault-rekeyed-0021","vault-rekeyed-0022","vault-rekeyed-0023","vault-rekeyed-0024","vault-rekeyed-0025","vault-rekeyed-0026","vault-rekeyed-0027","vault-rekeyed-0028","vault-rekeyed-0029","vault-rekeyed-0030","vault-rekeyed-0031","vault-rekeyed-0032","vault-ca-0001","vault-ca-0002","vault-ca-0003","vault-ca-0004","vault-ca-0005","vault-ca-0006","vault-ca-0007","vault-ca-0008","vault-ca-0009","vault-ca-0010","vault-ca-0011","vault-ca-0012","vault-ca-0013","vault-ca-0014","vault-ca-0015","vault-ca-0016","vault-ca-0017","vault-ca-0018","vault-ca-0019","vault-ca-0020","vault-ca-0021","vault-ca-0022","vault-ca-0023","vault-ca-0024","vault-ca-0025","vault-ca-0026","vault-ca-0027","vault-ca-0028","vault-ca-0029","vault-ca-0030","vault-ca-0031","vault-ca-0032","vault-authority"]
     name: keys
   - expression: "!(request.userInfo.username in [\"system:serviceaccount:kube-system:namespace-controller\",\"system:kube-controller-manager\"])"
     name: not-namespace-deletion
@@ -332,6 +381,9 @@ metadata:
   name: vaultyard-vault-vault-keep-keys
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   matchResources:
     matchPolicy: Equivalent
@@ -361,6 +413,9 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -376,6 +431,9 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -420,6 +478,9 @@ metadata:
   namespace: vault-operations
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -434,6 +495,9 @@ metadata:
   namespace: vault-operations
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -448,6 +512,9 @@ metadata:
   namespace: vault-operations
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -460,6 +527,9 @@ metadata:
   name: vaultyard-vault-vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -479,6 +549,9 @@ metadata:
   name: vaultyard-vault-vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -499,6 +572,9 @@ metadata:
   name: vaultyard-vault-vault-nodes
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 rules:
 - apiGroups:
   - ""
@@ -519,6 +595,9 @@ metadata:
   name: vaultyard-vault-vault-nodes
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -541,6 +620,9 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 rules:
 - apiGroups:
   - ""
@@ -675,6 +757,38 @@ rules:
   - vault-rekeyed-0030
   - vault-rekeyed-0031
   - vault-rekeyed-0032
+  - vault-ca-0001
+  - vault-ca-0002
+  - vault-ca-0003
+  - vault-ca-0004
+  - vault-ca-0005
+  - vault-ca-0006
+  - vault-ca-0007
+  - vault-ca-0008
+  - vault-ca-0009
+  - vault-ca-0010
+  - vault-ca-0011
+  - vault-ca-0012
+  - vault-ca-0013
+  - vault-ca-0014
+  - vault-ca-0015
+  - vault-ca-0016
+  - vault-ca-0017
+  - vault-ca-0018
+  - vault-ca-0019
+  - vault-ca-0020
+  - vault-ca-0021
+  - vault-ca-0022
+  - vault-ca-0023
+  - vault-ca-0024
+  - vault-ca-0025
+  - vault-ca-0026
+  - vault-ca-0027
+  - vault-ca-0028
+  - vault-ca-0029
+  - vault-ca-0030
+  - vault-ca-0031
+  - vault-ca-0032
   resources:
   - secrets
   verbs:
@@ -745,6 +859,9 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -767,6 +884,9 @@ metadata:
   namespace: vault-operations
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 rules:
 - apiGroups:
   - ""
@@ -790,6 +910,9 @@ metadata:
   namespace: vault-operations
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -966,6 +1089,13 @@ rules:
   - pods/eviction
   verbs:
   - create
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - ""
   resourceNames:
@@ -1232,6 +1362,9 @@ metadata:
   namespace: vault-operations
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   podSelector:
     matchLabels:
@@ -1473,6 +1606,15 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: vault-cluster-controller
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -1484,6 +1626,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: cluster-controller
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -1593,6 +1745,15 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: vault-certificates-controller
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -1604,6 +1765,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: certificates-controller
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
 ---
 apiVersion: vaultyard.dev/v1alpha1
 kind: VaultCluster
@@ -1629,6 +1800,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -1642,6 +1817,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   podSelector:
     matchLabels:
@@ -1664,6 +1843,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   egress:
   - ports:
@@ -1777,6 +1960,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   egress:
   - ports:
@@ -1821,6 +2008,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   clusterIP: None
   ports:
@@ -1854,6 +2045,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   ports:
   - name: api
@@ -1882,6 +2077,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   minAvailable: 2
   selector:
@@ -1903,6 +2102,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   minAvailable: 1
   selector:
@@ -1924,6 +2127,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
@@ -2215,6 +2422,10 @@ metadata:
   namespace: vault
   annotations:
     example.com/owner: platform
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   replicas: 3
   revisionHistoryLimit: 10
@@ -2326,6 +2537,15 @@ spec:
           type: RuntimeDefault
       serviceAccountName: vault-proxy
       terminationGracePeriodSeconds: 128
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -2337,6 +2557,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: proxy
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
           name: vault-document

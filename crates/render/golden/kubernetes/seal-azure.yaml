@@ -10,6 +10,10 @@ metadata:
     pod-security.kubernetes.io/enforce: restricted
     pod-security.kubernetes.io/warn: restricted
   name: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: Namespace
@@ -22,6 +26,10 @@ metadata:
     pod-security.kubernetes.io/enforce: restricted
     pod-security.kubernetes.io/warn: restricted
   name: vault-operations
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -148,6 +156,40 @@ rules:
   verbs:
   - patch
   - update
+- apiGroups:
+  - cloud.google.com
+  resources:
+  - backendconfigs
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - networking.gke.io
+  resources:
+  - frontendconfigs
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - monitoring.googleapis.com
+  resources:
+  - podmonitorings
+  - rules
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -157,6 +199,10 @@ metadata:
     app.kubernetes.io/managed-by: vaultyard
     app.kubernetes.io/name: vaultyard
   name: vaultyard-vault-vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -258,6 +304,10 @@ metadata:
     app.kubernetes.io/managed-by: vaultyard
     app.kubernetes.io/name: vaultyard
   name: vaultyard-vault-vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   matchResources:
     matchPolicy: Equivalent
@@ -277,12 +327,16 @@ metadata:
     app.kubernetes.io/managed-by: vaultyard
     app.kubernetes.io/name: vaultyard
   name: vaultyard-vault-vault-keep-keys
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   failurePolicy: Fail
   matchConditions:
   - expression: >-
       oldObject.metadata.name in
-      ["vault-key-encryption","vault-intent-0001","vault-intent-0002","vault-intent-0003","vault-intent-0004","vault-intent-0005","vault-intent-0006","vault-intent-0007","vault-intent-0008","vault-intent-0009","vault-intent-0010","vault-intent-0011","vault-intent-0012","vault-intent-0013","vault-intent-0014","vault-intent-0015","vault-intent-0016","vault-intent-0017","vault-intent-0018","vault-intent-0019","vault-intent-0020","vault-intent-0021","vault-intent-0022","vault-intent-0023","vault-intent-0024","vault-intent-0025","vault-intent-0026","vault-intent-0027","vault-intent-0028","vault-intent-0029","vault-intent-0030","vault-intent-0031","vault-intent-0032","vault-keys-0001","vault-keys-0002","vault-keys-0003","vault-keys-0004","vault-keys-0005","vault-keys-0006","vault-keys-0007","vault-keys-0008","vault-keys-0009","vault-keys-0010","vault-keys-0011","vault-keys-0012","vault-keys-0013","vault-keys-0014","vault-keys-0015","vault-keys-0016","vault-keys-0017","vault-keys-0018","vault-keys-0019","vault-keys-0020","vault-keys-0021","vault-keys-0022","vault-keys-0023","vault-keys-0024","vault-keys-0025","vault-keys-0026","vault-keys-0027","vault-keys-0028","vault-keys-0029","vault-keys-0030","vault-keys-0031","vault-keys-0032","vault-rekey-0001","vault-rekey-0002","vault-rekey-0003","vault-rekey-0004","vault-rekey-0005","vault-rekey-0006","vault-rekey-0007","vault-rekey-0008","vault-rekey-0009","vault-rekey-0010","vault-rekey-0011","vault-rekey-0012","vault-rekey-0013","vault-rekey-0014","vault-rekey-0015","vault-rekey-0016","vault-rekey-0017","vault-rekey-0018","vault-rekey-0019","vault-rekey-0020","vault-rekey-0021","vault-rekey-0022","vault-rekey-0023","vault-rekey-0024","vault-rekey-0025","vault-rekey-0026","vault-rekey-0027","vault-rekey-0028","vault-rekey-0029","vault-rekey-0030","vault-rekey-0031","vault-rekey-0032","vault-rekeyed-0001","vault-rekeyed-0002","vault-rekeyed-0003","vault-rekeyed-0004","vault-rekeyed-0005","vault-rekeyed-0006","vault-rekeyed-0007","vault-rekeyed-0008","vault-rekeyed-0009","vault-rekeyed-0010","vault-rekeyed-0011","vault-rekeyed-0012","vault-rekeyed-0013","vault-rekeyed-0014","vault-rekeyed-0015","vault-rekeyed-0016","vault-rekeyed-0017","vault-rekeyed-0018","vault-rekeyed-0019","vault-rekeyed-0020","vault-rekeyed-0021","vault-rekeyed-0022","vault-rekeyed-0023","vault-rekeyed-0024","vault-rekeyed-0025","vault-rekeyed-0026","vault-rekeyed-0027","vault-rekeyed-0028","vault-rekeyed-0029","vault-rekeyed-0030","vault-rekeyed-0031","vault-rekeyed-0032","vault-authority"]
+      ["vault-key-encryption","vault-intent-0001","vault-intent-0002","vault-intent-0003","vault-intent-0004","vault-intent-0005","vault-intent-0006","vault-intent-0007","vault-intent-0008","vault-intent-0009","vault-intent-0010","vault-intent-0011","vault-intent-0012","vault-intent-0013","vault-intent-0014","vault-intent-0015","vault-intent-0016","vault-intent-0017","vault-intent-0018","vault-intent-0019","vault-intent-0020","vault-intent-0021","vault-intent-0022","vault-intent-0023","vault-intent-0024","vault-intent-0025","vault-intent-0026","vault-intent-0027","vault-intent-0028","vault-intent-0029","vault-intent-0030","vault-intent-0031","vault-intent-0032","vault-keys-0001","vault-keys-0002","vault-keys-0003","vault-keys-0004","vault-keys-0005","vault-keys-0006","vault-keys-0007","vault-keys-0008","vault-keys-0009","vault-keys-0010","vault-keys-0011","vault-keys-0012","vault-keys-0013","vault-keys-0014","vault-keys-0015","vault-keys-0016","vault-keys-0017","vault-keys-0018","vault-keys-0019","vault-keys-0020","vault-keys-0021","vault-keys-0022","vault-keys-0023","vault-keys-0024","vault-keys-0025","vault-keys-0026","vault-keys-0027","vault-keys-0028","vault-keys-0029","vault-keys-0030","vault-keys-0031","vault-keys-0032","vault-rekey-0001","vault-rekey-0002","vault-rekey-0003","vault-rekey-0004","vault-rekey-0005","vault-rekey-0006","vault-rekey-0007","vault-rekey-0008","vault-rekey-0009","vault-rekey-0010","vault-rekey-0011","vault-rekey-0012","vault-rekey-0013","vault-rekey-0014","vault-rekey-0015","vault-rekey-0016","vault-rekey-0017","vault-rekey-0018","vault-rekey-0019","vault-rekey-0020","vault-rekey-0021","vault-rekey-0022","vault-rekey-0023","vault-rekey-0024","vault-rekey-0025","vault-rekey-0026","vault-rekey-0027","vault-rekey-0028","vault-rekey-0029","vault-rekey-0030","vault-rekey-0031","vault-rekey-0032","vault-rekeyed-0001","vault-rekeyed-0002","vault-rekeyed-0003","vault-rekeyed-0004","vault-rekeyed-0005","vault-rekeyed-0006","vault-rekeyed-0007","vault-rekeyed-0008","vault-rekeyed-0009","vault-rekeyed-0010","vault-rekeyed-0011","vault-rekeyed-0012","vault-rekeyed-0013","vault-rekeyed-0014","vault-rekeyed-0015","vault-rekeyed-0016","vault-rekeyed-0017","vault-rekeyed-0018","vault-rekeyed-0019","vault-rekeyed-0020","vault-rekeyed-0021","vault-rekeyed-0022","vault-rekeyed-0023","vault-rekeyed-0024","vault-rekeyed-0025","vault-rekeyed-0026","vault-rekeyed-0027","vault-rekeyed-0028","vault-rekeyed-0029","vault-rekeyed-0030","vault-rekeyed-0031","vault-rekeyed-0032","vault-ca-0001","vault-ca-0002","vault-ca-0003","vault-ca-0004","vault-ca-0005","vault-ca-0006","vault-ca-0007","vault-ca-0008","vault-ca-0009","vault-ca-0010","vault-ca-0011","vault-ca-0012","vault-ca-0013","vault-ca-0014","vault-ca-0015","vault-ca-0016","vault-ca-0017","vault-ca-0018","vault-ca-0019","vault-ca-0020","vault-ca-0021","vault-ca-0022","vault-ca-0023","vault-ca-0024","vault-ca-0025","vault-ca-0026","vault-ca-0027","vault-ca-0028","vault-ca-0029","vault-ca-0030","vault-ca-0031","vault-ca-0032","vault-authority"]
     name: keys
   - expression: "!(request.userInfo.username in [\"system:serviceaccount:kube-system:namespace-controller\",\"system:kube-controller-manager\"])"
     name: not-namespace-deletion
@@ -314,6 +368,10 @@ metadata:
     app.kubernetes.io/managed-by: vaultyard
     app.kubernetes.io/name: vaultyard
   name: vaultyard-vault-vault-keep-keys
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   matchResources:
     matchPolicy: Equivalent
@@ -340,6 +398,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -352,6 +414,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-proxy
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -387,6 +453,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-administrator
   namespace: vault-operations
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -398,6 +468,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-token-reviewer
   namespace: vault-operations
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -409,6 +483,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-node-reader
   namespace: vault-operations
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -418,6 +496,10 @@ metadata:
     app.kubernetes.io/managed-by: vaultyard
     app.kubernetes.io/name: vaultyard
   name: vaultyard-vault-vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -434,6 +516,10 @@ metadata:
     app.kubernetes.io/managed-by: vaultyard
     app.kubernetes.io/name: vaultyard
   name: vaultyard-vault-vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -451,6 +537,10 @@ metadata:
     app.kubernetes.io/managed-by: vaultyard
     app.kubernetes.io/name: vaultyard
   name: vaultyard-vault-vault-nodes
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 rules:
 - apiGroups:
   - ""
@@ -468,6 +558,10 @@ metadata:
     app.kubernetes.io/managed-by: vaultyard
     app.kubernetes.io/name: vaultyard
   name: vaultyard-vault-vault-nodes
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -487,6 +581,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-unsealer
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 rules:
 - apiGroups:
   - ""
@@ -621,6 +719,38 @@ rules:
   - vault-rekeyed-0030
   - vault-rekeyed-0031
   - vault-rekeyed-0032
+  - vault-ca-0001
+  - vault-ca-0002
+  - vault-ca-0003
+  - vault-ca-0004
+  - vault-ca-0005
+  - vault-ca-0006
+  - vault-ca-0007
+  - vault-ca-0008
+  - vault-ca-0009
+  - vault-ca-0010
+  - vault-ca-0011
+  - vault-ca-0012
+  - vault-ca-0013
+  - vault-ca-0014
+  - vault-ca-0015
+  - vault-ca-0016
+  - vault-ca-0017
+  - vault-ca-0018
+  - vault-ca-0019
+  - vault-ca-0020
+  - vault-ca-0021
+  - vault-ca-0022
+  - vault-ca-0023
+  - vault-ca-0024
+  - vault-ca-0025
+  - vault-ca-0026
+  - vault-ca-0027
+  - vault-ca-0028
+  - vault-ca-0029
+  - vault-ca-0030
+  - vault-ca-0031
+  - vault-ca-0032
   resources:
   - secrets
   verbs:
@@ -688,6 +818,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-unsealer
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -707,6 +841,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-token-reviewer
   namespace: vault-operations
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 rules:
 - apiGroups:
   - ""
@@ -727,6 +865,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-token-reviewer
   namespace: vault-operations
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -900,6 +1042,13 @@ rules:
   - pods/eviction
   verbs:
   - create
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - ""
   resourceNames:
@@ -1142,6 +1291,10 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-deny
   namespace: vault-operations
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   podSelector:
     matchLabels:
@@ -1366,6 +1519,15 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: vault-cluster-controller
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -1377,6 +1539,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: cluster-controller
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -1475,6 +1647,15 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: vault-certificates-controller
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -1486,6 +1667,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: certificates-controller
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
 ---
 apiVersion: vaultyard.dev/v1alpha1
 kind: VaultCluster
@@ -1508,6 +1699,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-document
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -1518,6 +1714,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-deny
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   podSelector:
     matchLabels:
@@ -1537,6 +1738,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-servers
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   egress:
   - ports:
@@ -1632,6 +1838,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-proxy
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   egress:
   - ports:
@@ -1673,6 +1884,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-servers
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   clusterIP: None
   ports:
@@ -1703,6 +1919,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   ports:
   - name: api
@@ -1728,6 +1949,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   minAvailable: 2
   selector:
@@ -1746,6 +1972,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-proxy
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   minAvailable: 1
   selector:
@@ -1764,6 +1995,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
@@ -2039,6 +2275,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-proxy
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   replicas: 3
   revisionHistoryLimit: 10
@@ -2145,6 +2386,15 @@ spec:
           type: RuntimeDefault
       serviceAccountName: vault-proxy
       terminationGracePeriodSeconds: 128
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -2156,6 +2406,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: proxy
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
           name: vault-document

@@ -7,14 +7,14 @@ terraform {
   }
 }
 
-variable "approvers" {
-  description = "The IAM role names (AWS) or object IDs (Azure) of those who approve releases."
+variable "deliverers" {
+  description = "The IAM role names (AWS) or object IDs (Azure) of those who deliver."
   type        = set(string)
   default     = []
 }
 
-variable "deliverers" {
-  description = "The IAM role names (AWS) or object IDs (Azure) of those who deliver."
+variable "approvers" {
+  description = "The IAM role names (AWS) or object IDs (Azure) of those who approve releases."
   type        = set(string)
   default     = []
 }
@@ -113,48 +113,85 @@ resource "aws_acm_certificate_validation" "vault_vault_test" {
   validation_record_fqdns = [aws_route53_record.vault_vault_test.fqdn]
 }
 
-data "aws_iam_policy_document" "approvers" {
+data "aws_iam_role" "deliverers" {
+  for_each = var.deliverers
+  name     = each.value
+}
+
+data "aws_iam_policy_document" "example-vault_0" {
+  for_each = var.deliverers
   statement {
     actions   = ["s3:ListBucket"]
     resources = [aws_s3_bucket.example-vault.arn]
-  }
-  statement {
-    actions   = ["s3:GetObject", "s3:PutObject"]
-    resources = ["${aws_s3_bucket.example-vault.arn}/releases/*"]
-  }
-}
-
-resource "aws_iam_role_policy" "approvers" {
-  for_each    = var.approvers
-  role        = each.value
-  name_prefix = "vaultyard-"
-  policy      = data.aws_iam_policy_document.approvers.json
-}
-
-data "aws_iam_policy_document" "deliverers" {
-  statement {
-    actions   = ["s3:ListBucket"]
-    resources = [aws_s3_bucket.example-vault.arn]
+    principals {
+      type        = "AWS"
+      identifiers = [data.aws_iam_role.deliverers[each.key].arn]
+    }
   }
   statement {
     actions   = ["s3:GetObject"]
     resources = ["${aws_s3_bucket.example-vault.arn}/keys/*"]
+    principals {
+      type        = "AWS"
+      identifiers = [data.aws_iam_role.deliverers[each.key].arn]
+    }
   }
+}
+
+data "aws_iam_policy_document" "example-vault_1" {
+  for_each = var.deliverers
   statement {
     actions   = ["s3:ListBucket"]
     resources = [aws_s3_bucket.example-vault.arn]
+    principals {
+      type        = "AWS"
+      identifiers = [data.aws_iam_role.deliverers[each.key].arn]
+    }
   }
   statement {
     actions   = ["s3:GetObject", "s3:PutObject"]
     resources = ["${aws_s3_bucket.example-vault.arn}/releases/*"]
+    principals {
+      type        = "AWS"
+      identifiers = [data.aws_iam_role.deliverers[each.key].arn]
+    }
   }
 }
 
-resource "aws_iam_role_policy" "deliverers" {
-  for_each    = var.deliverers
-  role        = each.value
-  name_prefix = "vaultyard-"
-  policy      = data.aws_iam_policy_document.deliverers.json
+data "aws_iam_role" "approvers" {
+  for_each = var.approvers
+  name     = each.value
+}
+
+data "aws_iam_policy_document" "example-vault_2" {
+  for_each = var.approvers
+  statement {
+    actions   = ["s3:ListBucket"]
+    resources = [aws_s3_bucket.example-vault.arn]
+    principals {
+      type        = "AWS"
+      identifiers = [data.aws_iam_role.approvers[each.key].arn]
+    }
+  }
+  statement {
+    actions   = ["s3:GetObject", "s3:PutObject"]
+    resources = ["${aws_s3_bucket.example-vault.arn}/releases/*"]
+    principals {
+      type        = "AWS"
+      identifiers = [data.aws_iam_role.approvers[each.key].arn]
+    }
+  }
+}
+
+data "aws_iam_policy_document" "example-vault" {
+  source_policy_documents = concat(values(data.aws_iam_policy_document.example-vault_0)[*].json, values(data.aws_iam_policy_document.example-vault_1)[*].json, values(data.aws_iam_policy_document.example-vault_2)[*].json)
+}
+
+resource "aws_s3_bucket_policy" "example-vault" {
+  count  = min(1, length(var.deliverers) + length(var.deliverers) + length(var.approvers))
+  region = "eu-west-1"
+  bucket = aws_s3_bucket.example-vault.id
+  policy = data.aws_iam_policy_document.example-vault.json
 }
 
 data "aws_iam_policy_document" "vault-operations_vault-certificates-controller" {

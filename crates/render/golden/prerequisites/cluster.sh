@@ -46,7 +46,7 @@ gcloud container clusters describe "$CLUSTER_NAME" --project="$PROJECT" --locati
     --enable-private-nodes --no-enable-master-authorized-networks \
     --workload-pool="$PROJECT.svc.id.goog" --workload-metadata=GKE_METADATA \
     --service-account="$NODE_ACCOUNT" --scopes=cloud-platform --machine-type="$MACHINE_TYPE" --shielded-secure-boot \
-    --num-nodes=1 --enable-autoscaling --min-nodes=1 --max-nodes=3
+    --disk-size=25 --num-nodes=1 --enable-autoscaling --min-nodes=1 --max-nodes=3
 
 gcloud compute addresses describe vault-address --project="$PROJECT" --region="$REGION" >/dev/null 2>&1 ||
   gcloud compute addresses create vault-address --project="$PROJECT" --region="$REGION" --subnet="$SUBNET" --purpose=SHARED_LOADBALANCER_VIP

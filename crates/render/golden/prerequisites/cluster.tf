@@ -134,6 +134,7 @@ resource "google_container_cluster" "gke" {
 
   # This applies only to the default node pool, which is removed after the cluster is created.
   node_config {
+    disk_size_gb    = 25
     service_account = google_service_account.nodes.email
   }
   lifecycle {
@@ -148,13 +149,14 @@ resource "google_container_node_pool" "gke" {
   cluster            = google_container_cluster.gke.name
   initial_node_count = 1
 
-  # The counts are per zone.
+  # The counts are per zone. Nine disks must fit into a new account's SSD quota of 250 GB.
   autoscaling {
     min_node_count = 1
     max_node_count = 3
   }
   node_config {
     machine_type    = var.machine_type
+    disk_size_gb    = 25
     service_account = google_service_account.nodes.email
     oauth_scopes    = ["https://www.googleapis.com/auth/cloud-platform"]
     workload_metadata_config {

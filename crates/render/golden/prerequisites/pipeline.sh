@@ -63,7 +63,7 @@ gcloud container clusters describe "$CLUSTER_NAME" --project="$PROJECT" --locati
     --enable-private-nodes --no-enable-master-authorized-networks \
     --workload-pool="$PROJECT.svc.id.goog" --workload-metadata=GKE_METADATA \
     --service-account="$NODE_ACCOUNT" --scopes=cloud-platform --machine-type="$MACHINE_TYPE" --shielded-secure-boot \
-    --num-nodes=1 --enable-autoscaling --min-nodes=1 --max-nodes=3
+    --disk-size=25 --num-nodes=1 --enable-autoscaling --min-nodes=1 --max-nodes=3
 
 gcloud storage buckets describe gs://acceptance-keys --project="$PROJECT" >/dev/null 2>&1 ||
   gcloud storage buckets create gs://acceptance-keys --project="$PROJECT" --location="$REGION" --uniform-bucket-level-access --public-access-prevention
@@ -155,6 +155,11 @@ gcloud artifacts repositories add-iam-policy-binding vault --project=images-proj
 for member in $DELIVERERS; do
   gcloud projects add-iam-policy-binding images-project \
     --member="$member" --role=roles/containeranalysis.occurrences.viewer --condition=None
+done
+
+for member in $DELIVERERS; do
+  gcloud projects add-iam-policy-binding images-project \
+    --member="$member" --role=roles/serviceusage.serviceUsageConsumer --condition=None
 done
 
 gcloud projects add-iam-policy-binding images-project \

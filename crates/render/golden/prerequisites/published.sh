@@ -79,5 +79,10 @@ for member in $DELIVERERS; do
     --member="$member" --role=roles/containeranalysis.occurrences.viewer --condition=None
 done
 
+for member in $DELIVERERS; do
+  gcloud projects add-iam-policy-binding images-project \
+    --member="$member" --role=roles/serviceusage.serviceUsageConsumer --condition=None
+done
+
 gcloud projects add-iam-policy-binding images-project \
   --member="$WORKLOADS/ns/vault-operations/sa/vault-images-controller" --role=roles/containeranalysis.occurrences.viewer --condition=None

@@ -207,6 +207,13 @@ resource "google_project_iam_member" "deliverers_occurrences_viewer_images-proje
   member   = each.value
 }
 
+resource "google_project_iam_member" "deliverers_serviceUsageConsumer_images-project" {
+  for_each = var.deliverers
+  project  = "images-project"
+  role     = "roles/serviceusage.serviceUsageConsumer"
+  member   = each.value
+}
+
 resource "google_project_iam_member" "vault-operations_vault-images-controller_occurrences_viewer_images-project" {
   project = "images-project"
   role    = "roles/containeranalysis.occurrences.viewer"

@@ -72,18 +72,19 @@ pub(super) fn spread_of_servers(
     (!zone_each(cluster)).then(|| vec![spread])
 }
 
-/// Spreads the pods of each revision evenly over the zones. Zones whose nodes are tainted are ignored, so that a zone
+/// Spreads the pods of each revision evenly over the zones, and if possible the nodes. Zones whose nodes are tainted are ignored, so that a zone
 /// that is down or drained does not limit the others.
 pub(super) fn spread_evenly(names: &Names, component: Component) -> Vec<TopologySpreadConstraint> {
-    vec![TopologySpreadConstraint {
+    let spread = |topology: &str, otherwise: &str| TopologySpreadConstraint {
         label_selector: Some(pods_of(names, component)),
         match_label_keys: Some(vec!["pod-template-hash".to_owned()]),
         max_skew: 1,
         node_taints_policy: Some("Honor".to_owned()),
-        topology_key: ZONE.to_owned(),
-        when_unsatisfiable: "DoNotSchedule".to_owned(),
+        topology_key: topology.to_owned(),
+        when_unsatisfiable: otherwise.to_owned(),
         ..Default::default()
-    }]
+    };
+    vec![spread(ZONE, "DoNotSchedule"), spread(NODE, "ScheduleAnyway")]
 }
 
 /// Returns the node affinity for the document's zones.

@@ -21,6 +21,10 @@ pub const MAY_BE_DELETED: &str = "vaultyard.dev/may-be-deleted";
 const EMPTIES_NAMESPACES: [&str; 2] =
     ["system:serviceaccount:kube-system:namespace-controller", "system:kube-controller-manager"];
 
+pub(super) fn not_namespace_deletion() -> String {
+    format!("!(request.userInfo.username in {})", json!(EMPTIES_NAMESPACES))
+}
+
 /// The policy, and its binding to both namespaces.
 pub(super) fn deletion_policy(names: &Names) -> [Object; 2] {
     let metadata = || metadata(names, Scope::Everywhere, None, names.deletion_policy());
@@ -39,10 +43,7 @@ pub(super) fn deletion_policy(names: &Names) -> [Object; 2] {
             match_conditions: Some(vec![
                 // A `deletecollection` request has no name, so use the object's.
                 condition("keys", format!("oldObject.metadata.name in {}", json!(kept))),
-                condition(
-                    "not-namespace-deletion",
-                    format!("!(request.userInfo.username in {})", json!(EMPTIES_NAMESPACES)),
-                ),
+                condition("not-namespace-deletion", not_namespace_deletion()),
             ]),
             validations: Some(vec![Validation {
                 expression: format!(

@@ -224,7 +224,11 @@ impl Workload {
         let pod = PodSpec {
             affinity,
             topology_spread_constraints: Some(spread_evenly(names, component)),
-            ..placed(cluster, &cluster.kubernetes.services, pod)
+            ..super::placement::leaving_lost_nodes(placed(
+                cluster,
+                &cluster.kubernetes.services,
+                pod,
+            ))
         };
         Object::from_resource(&Deployment {
             metadata: metadata(names, scope, Some(component), name),

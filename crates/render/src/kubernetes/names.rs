@@ -295,7 +295,13 @@ impl Names {
         all.extend((1..=ATTEMPTS).map(|attempt| self.keys(attempt)));
         all.extend((1..=ATTEMPTS).map(|number| self.rekey(number)));
         all.extend((1..=ATTEMPTS).map(|number| self.rekeyed(number)));
+        all.extend((1..=ATTEMPTS).map(|number| self.ca_backup(number)));
         all
+    }
+
+    /// The Secret with an encrypted backup of the private CA.
+    pub fn ca_backup(&self, number: u16) -> String {
+        self.with(&format!("keys-ca-{number:04}"))
     }
 
     /// The pod with this ordinal.

@@ -129,7 +129,7 @@ fn controller(cluster: &Cluster, names: &Names, release: &Release, row: &Control
         egress.push(to(vec![out(Component::Server)], &[API, UNSEALER, PROBES]));
         egress.push(to(vec![out(Component::Proxy)], &[API]));
     }
-    egress.extend([resolving(&release.ports), https(&release.ports)]);
+    egress.extend([resolving(&release.ports_of(cluster)), https(&release.ports_of(cluster))]);
     egress.extend((row.egress)(cluster, release));
     policy(
         names,

@@ -82,6 +82,16 @@ pub fn includes(cluster: &Cluster, object: &Object) -> bool {
 /// Returns the optional objects that the document does not request, by kind and name only. Any that exist with our
 /// labels are left over from an earlier document, and may still expose the cluster.
 pub fn unwanted(cluster: &Cluster) -> Vec<Object> {
+    let (names, mut all) = (Names::for_cluster(cluster), prunable(cluster));
+    if cluster.dns.sources.is_empty() {
+        all.extend(reads_sources(cluster, &names));
+    }
+    all.extend(controllers::unwanted(cluster, &names));
+    all
+}
+
+/// Returns those of the [`unwanted`] objects that the cluster controller creates.
+pub fn prunable(cluster: &Cluster) -> Vec<Object> {
     let names = Names::for_cluster(cluster);
     let bare = |resource: &Resource, name: String| resource.object(&names, name, json!({}));
     let named_alike = RESOURCES.iter().filter(|resource| **resource != dashboard::RESOURCE);
@@ -97,23 +107,19 @@ pub fn unwanted(cluster: &Cluster) -> Vec<Object> {
     };
     all.extend([pod_monitoring::RESOURCE, rules::RESOURCE].map(in_operations));
     let wanted = objects(cluster, &names);
-    if cluster.dns.sources.is_empty() {
-        all.extend(reads_sources(cluster, &names));
-    }
-    all.extend(controllers::unwanted(cluster, &names));
     all.retain(|object| !wanted.iter().any(|wanted| wanted.is(object)));
     all
 }
 
 /// Returns the names of the optional objects in one namespace by API group and resource, for RBAC rules.
 pub(super) fn named(
-    cluster: &Cluster,
+    objects: Vec<Object>,
     names: &Names,
     scope: Scope,
 ) -> BTreeMap<(&'static str, &'static str), Vec<String>> {
     let namespace = if scope == Scope::Operations { names.operations() } else { names.namespace() };
     let mut all: BTreeMap<_, Vec<String>> = BTreeMap::new();
-    for object in objects(cluster, names) {
+    for object in objects {
         let is_kind = |resource: &&Resource| {
             resource.kind == object.kind && resource.api_version == object.api_version
         };

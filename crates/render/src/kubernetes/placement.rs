@@ -27,6 +27,24 @@ pub(super) fn placed(cluster: &Cluster, placement: &Placement, pod: PodSpec) -> 
     }
 }
 
+/// Evicts a pod from a lost node after 20 s instead of 300 s, unless the document tolerates that itself.
+pub(super) fn leaving_lost_nodes(mut pod: PodSpec) -> PodSpec {
+    let tolerations = pod.tolerations.get_or_insert_default();
+    for key in ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]
+        .map(|it| Some(it.to_owned()))
+    {
+        if tolerations.iter().all(|it| it.key != key) {
+            tolerations.push(toleration(&cluster::Toleration {
+                key,
+                value: None,
+                effect: Some(Effect::NoExecute),
+                seconds: Some(20),
+            }));
+        }
+    }
+    pod
+}
+
 /// Returns the metadata of a pod template. Vaultyard's labels and annotations take precedence over the placement's.
 pub(super) fn pod_metadata(
     placement: &Placement,

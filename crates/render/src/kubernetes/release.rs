@@ -32,6 +32,14 @@ impl Release {
         }
     }
 
+    /// Returns the ports of the API server and DNS. OpenShift's DNS pods listen on 5353 (cluster-dns-operator,
+    /// `assets/dns/daemonset.yaml`), which `render` and most users cannot detect.
+    pub(super) fn ports_of(&self, cluster: &Cluster) -> Ports {
+        let mut ports = self.ports.clone();
+        ports.dns.extend((self.platform_of(cluster) == Platform::OpenShift).then_some(5353));
+        ports
+    }
+
     /// Returns the declared platform, or else the detected one.
     pub(super) fn platform_of(&self, cluster: &Cluster) -> Platform {
         cluster.kubernetes.platform.unwrap_or(self.platform)

@@ -1,4 +1,4 @@
-//! The RBAC rules of each account. Every rule lists its objects by name, for the maximum number of servers and
+//! The RBAC rules of each account. Every rule but one, for EndpointSlices, lists its objects by name, for the maximum number of servers and
 //! attempts, so that only the user's `up` changes a Role.
 //!
 //! Objects are created with server-side apply, for which the API server checks `patch` and `create` against the
@@ -38,7 +38,10 @@ pub(super) fn roles(cluster: &Cluster, names: &Names) -> Vec<Object> {
         namespace: names.namespace(),
     };
     let (application, operations) = (Scope::Application, Scope::Operations);
-    let reviewer = vec![tokens_of(names.token_reviewer())];
+    let mut reviewer = vec![tokens_of(names.token_reviewer())];
+    reviewer.extend(
+        cluster.certificates.backup.then(|| rule("", "secrets", [names.authority()], READ)),
+    );
     let mut all: Vec<Object> = [
         review_of_tokens(names),
         looks_at_nodes(names),
@@ -61,6 +64,27 @@ pub(super) fn roles(cluster: &Cluster, names: &Names) -> Vec<Object> {
         all.extend(account.role(names, operations, name, own));
     }
     all
+}
+
+/// Lets the cluster controller delete the optional objects that a synced document has dropped. `up` does that itself,
+/// because its user may lack the permissions for kinds that the document never had.
+pub(super) fn for_pruning(cluster: &Cluster, names: &Names) -> Vec<Object> {
+    let account = Account {
+        component: Component::ClusterController,
+        name: names.cluster_controller(),
+        namespace: names.operations(),
+    };
+    let role = |scope| {
+        let kinds =
+            super::optional::named(super::optional::prunable(cluster), names, scope).into_iter();
+        let rules =
+            Vec::from_iter(kinds.map(|((group, resource), objects)| {
+                rule(group, resource, objects, ["get", "delete"])
+            }));
+        (!rules.is_empty())
+            .then(|| account.role(names, scope, format!("{}-prune", account.name), rules))
+    };
+    [Scope::Application, Scope::Operations].into_iter().filter_map(role).flatten().collect()
 }
 
 /// Returns the rule for requesting tokens of this account.

@@ -67,12 +67,13 @@ pub fn server_configuration(
         node: server.to_string(),
         api: url(own, API_PORT),
         cluster: url(own, CLUSTER_PORT),
-        listen_api: format!("0.0.0.0:{API_PORT}"),
-        listen_cluster: format!("0.0.0.0:{CLUSTER_PORT}"),
+        // This is dual-stack, and IPv4 on a node without IPv6. With 0.0.0.0, the servers would use only IPv4.
+        listen_api: format!("[::]:{API_PORT}"),
+        listen_cluster: format!("[::]:{CLUSTER_PORT}"),
         others: Vec::new(),
         believed: Vec::new(),
         proxies: Some(ProxyListener {
-            listen: format!("0.0.0.0:{}", pod::FORWARDING),
+            listen: format!("[::]:{}", pod::FORWARDING),
             listen_cluster: format!("127.0.0.1:{}", pod::FORWARDING + 1),
             authority: format!("{}/{FORWARDING_CA}", server_pod::RUN_FOLDER),
             header: CERTIFICATE_HEADER,

@@ -93,9 +93,14 @@ pub struct KeyFiles {
     pub entries: Vec<String>,
 }
 
-/// Returns the files that the unsealer needs for the document's encryption, if any.
+/// Returns the files that the unsealer needs for the document's encryption and stores, if any.
 pub fn key_files(cluster: &Cluster) -> Option<KeyFiles> {
-    entries(cluster, cluster.keys.encryptions().flat_map(Encryption::files))
+    entries(cluster, unsealer_files(cluster))
+}
+
+fn unsealer_files(cluster: &Cluster) -> impl Iterator<Item = KeyFile<'_>> {
+    let of_stores = cluster.stores().into_iter().filter_map(|it| it.file());
+    cluster.keys.encryptions().flat_map(Encryption::files).chain(of_stores)
 }
 
 /// Returns the files that the servers' seal needs, if any.
@@ -103,10 +108,9 @@ pub fn seal_files(cluster: &Cluster) -> Option<KeyFiles> {
     entries(cluster, cluster.asked_seal().into_iter().flat_map(Seal::files))
 }
 
-/// Returns all files of the encryption and the seal.
+/// Returns all files of the encryption, the stores and the seal.
 pub fn files(cluster: &Cluster) -> impl Iterator<Item = KeyFile<'_>> {
-    let of_keys = cluster.keys.encryptions().flat_map(Encryption::files);
-    of_keys.chain(cluster.asked_seal().into_iter().flat_map(Seal::files))
+    unsealer_files(cluster).chain(cluster.asked_seal().into_iter().flat_map(Seal::files))
 }
 
 /// Returns the Secret and the entries that hold these files.

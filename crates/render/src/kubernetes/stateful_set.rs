@@ -192,6 +192,8 @@ mod tests {
             prefix: Prefix::new("vault").unwrap(),
             region: AwsRegion::new("eu-west-1").unwrap(),
             endpoint: None,
+            credentials_file: None,
+            ca_bundle: None,
         };
         cluster
             .kubernetes

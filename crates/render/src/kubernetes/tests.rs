@@ -184,12 +184,17 @@ fn namespaces_come_first_and_the_document_last() {
 }
 
 #[test]
-fn every_rule_of_every_role_names_its_objects() {
+fn every_rule_of_every_role_names_its_objects_unless_their_names_are_generated() {
     let objects = everything(&sample::cluster(3));
     let roles: Vec<_> = objects.iter().filter(|object| object.kind == "Role").collect();
     assert_eq!(roles.len(), 6);
     for role in roles {
-        for rule in role.body["rules"].as_array().unwrap() {
+        for rule in role.body["rules"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|it| it["resources"][0] != "endpointslices")
+        {
             let names = rule["resourceNames"].as_array().unwrap();
             assert!(!names.is_empty(), "{rule}");
             assert!(!rule.to_string().contains('*'), "{rule}");

@@ -7,6 +7,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use super::labels::{MANAGED_BY, VAULTYARD};
 use super::object::Object;
 
+const OWN: &str = "vaultyard.dev";
+/// The verbs for the kinds of GKE that belong to an Ingress and to monitoring. GKE does not aggregate them.
+const MANAGE: &[&str] = &["get", "list", "watch", "create", "patch", "delete"];
 const OBJECTS: &[&str] = &["vaultclusters", "vaultsettings"];
 const STATUS: &[&str] = &["vaultclusters/status", "vaultsettings/status"];
 const WRITE: [&str; 5] = ["create", "delete", "deletecollection", "patch", "update"];
@@ -14,16 +17,24 @@ const WRITE: [&str; 5] = ["create", "delete", "deletecollection", "patch", "upda
 /// Returns the roles to read, to edit, and to grant what our accounts need: users can grant only permissions they hold.
 pub(super) fn roles() -> [Object; 3] {
     [
-        role("view", &[(OBJECTS, &["get", "list", "watch"]), (STATUS, &["get"])]),
-        role("edit", &[(OBJECTS, &WRITE)]),
-        role("admin", &[(STATUS, &["patch", "update"])]),
+        role("view", &[(OWN, OBJECTS, &["get", "list", "watch"]), (OWN, STATUS, &["get"])]),
+        role("edit", &[(OWN, OBJECTS, &WRITE)]),
+        role(
+            "admin",
+            &[
+                (OWN, STATUS, &["patch", "update"]),
+                ("cloud.google.com", &["backendconfigs"], MANAGE),
+                ("networking.gke.io", &["frontendconfigs"], MANAGE),
+                ("monitoring.googleapis.com", &["podmonitorings", "rules"], MANAGE),
+            ],
+        ),
     ]
 }
 
-fn role(user_role: &str, rules: &[(&[&str], &[&str])]) -> Object {
+fn role(user_role: &str, rules: &[(&str, &[&str], &[&str])]) -> Object {
     let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>();
-    let rules = rules.iter().map(|(resources, verbs)| PolicyRule {
-        api_groups: Some(texts(&["vaultyard.dev"])),
+    let rules = rules.iter().map(|(group, resources, verbs)| PolicyRule {
+        api_groups: Some(texts(&[*group])),
         resources: Some(texts(resources)),
         verbs: texts(verbs),
         ..Default::default()

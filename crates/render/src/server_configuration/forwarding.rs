@@ -26,7 +26,7 @@ impl ProxyListener {
         let endpoints = Endpoints {
             listen_api: self.listen.clone(),
             listen_cluster: self.listen_cluster.clone(),
-            believed: vec!["0.0.0.0/0".to_owned()],
+            believed: vec!["0.0.0.0/0".to_owned(), "::/0".to_owned()],
             certificates: Some(self.header.to_owned()),
             ..Endpoints::default()
         };

@@ -180,7 +180,7 @@ impl Query<'_> {
     }
 }
 
-fn client() -> Result<ContainerAnalysis, String> {
+pub(crate) fn client() -> Result<ContainerAnalysis, String> {
     let (account, endpoint) = google(ENDPOINT).map_err(|why| why.message().to_owned())?;
     ContainerAnalysis::new(account, endpoint.as_ref()).map_err(|why| chain(&why))
 }

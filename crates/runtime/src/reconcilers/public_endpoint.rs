@@ -69,7 +69,7 @@ impl EndpointPorts<'_> {
         after: After,
         running: &mut Running,
     ) -> Result<Option<watch::Receiver<Report>>, Failure> {
-        let Some(Provider { zone, servers }) = provider.cloned() else { return Ok(None) };
+        let Some(Provider { zone, servers, .. }) = provider.cloned() else { return Ok(None) };
         let reconciler = Names {
             zone,
             servers,

@@ -41,7 +41,14 @@ pub(super) fn aws() -> Cluster {
     let endpoint = Web::new("https://minio.example:9000");
     in_a_cloud(
         Encryption::AwsKms { key, region: region(), endpoint: None },
-        Store::S3 { bucket, prefix, region: region(), endpoint },
+        Store::S3 {
+            bucket,
+            prefix,
+            region: region(),
+            endpoint,
+            credentials_file: None,
+            ca_bundle: None,
+        },
         ("eks.amazonaws.com/role-arn", "arn:aws:iam::123456789012:role/vault"),
     )
 }

@@ -109,7 +109,12 @@ impl<'a> Requests<'a> {
                 body: ask.body.clone(),
                 ..Call::new(ask.method.clone(), &*ask.path).within(self.limit.left())
             };
-            let came = match self.client.send(call).await {
+            let sent = self.client.send(call).await;
+            // A new load balancer returns its own 404 until all its front ends have the route. A server sends JSON.
+            let is_unrouted = sent.as_ref().is_ok_and(|it| {
+                it.status == 404 && !it.body.is_empty() && !it.body.starts_with(b"{")
+            });
+            let came = match sent {
                 Ok(answer) if expected.is_met_by(&answer) => return Ok(answer),
                 Ok(answer) => Came::answer(&answer),
                 Err(error) => {
@@ -124,7 +129,7 @@ impl<'a> Requests<'a> {
                 matches!(came, Came::Answer { status, .. } if !LEADER_CHANGES.contains(&status));
             let (request, expected) = (ask.requested(), expected.clone());
             let last = Box::new(Difference { request, expected, came });
-            if is_final {
+            if is_final && !is_unrouted {
                 return Err(Reason::Answer(last));
             }
             if !self.limit.allows_another_try().await {

@@ -47,6 +47,7 @@ impl Terminal {
         let import = advisories.map(|file| format!("vaultyard images advisories import {file}"));
         let root = String::from_utf8(cloud.pebble.root()).unwrap();
         let endpoints = vec![
+            ("2.7.3", "2.7.2".to_owned()),
             ("example.com", "example.test".to_owned()),
             ("example-com", "everybody".to_owned()),
             ("className: gce", "className: traefik".to_owned()),
@@ -56,6 +57,7 @@ impl Terminal {
             ("ghcr.io/openbao/openbao:2.7.1", official("2.7.1")),
             ("ghcr.io/openbao/openbao:2.7.2", official("2.7.2")),
             ("images mirror", format!("images mirror --plain-http {registry}")),
+            ("check --services", format!("check --services --plain-http {registry}")),
             ("vaultyard deliver", format!("vaultyard deliver --plain-http {registry}")),
             ("vaultyard images advisories update", import.join(" && ")),
             ("oci:vaultyard-0.1.0-image.tar", image),
@@ -108,6 +110,7 @@ impl Terminal {
 fn the_gke_tutorial_delivers_an_upgrade_without_a_failed_request() {
     let machines = Machines::own();
     let _enforced = machines.enforce_policies();
+    let _ttl = machines.cache_names_like_gke();
     let cloud = Cloud::start("my-project", &BUCKETS, &KEYS);
     let terminal = Terminal::new(&cloud);
     let traefik = Traefik::start(&terminal.kube);
@@ -121,7 +124,15 @@ fn the_gke_tutorial_delivers_an_upgrade_without_a_failed_request() {
     let document = terminal.with_endpoints(&terminal.run("cat vaultyard.yaml").done());
     let _ = terminal.kube.write("vault/vaultyard.yaml", &document);
     let _ = terminal.run("git commit -am 'Use the test endpoints'").done();
-    ["2.", "3.", "4."].into_iter().for_each(|section| terminal.follow(section));
+    ["2.", "3."].into_iter().for_each(|section| terminal.follow(section));
+    let denied = terminal
+        .run(&terminal.with_endpoints("vaultyard check --services --environment production"));
+    for role in ["roles/storage.", "roles/cloudkms.cryptoKeyEncrypterDecrypter", "roles/dns.admin"]
+    {
+        assert!(denied.code == Some(1) && denied.stdout.contains(role), "{denied:#?}");
+    }
+    cloud.iam.apply(&terminal.run("cat prerequisites.tf").done());
+    terminal.follow("4.");
 
     // Unlike `bao`, curl does not also trust the system's CAs.
     let client = "eval \"$(vaultyard env --environment production)\"
@@ -146,6 +157,8 @@ fn the_gke_tutorial_delivers_an_upgrade_without_a_failed_request() {
     assert_eq!(journal.verdict(&journal::read_back(&access, &journal)), []);
     assert!(terminal.run(client).done().contains("\"2.7.2\""));
 
+    assert!(!cloud.iam.failures().contains(&0));
+    assert_eq!(terminal.condition("CaBackedUp")["status"], "True");
     assert_eq!(terminal.condition("Reachable")["status"], "True");
     drop(traefik);
     wait("the status reports the failed ingress controller", Duration::from_secs(90), || {

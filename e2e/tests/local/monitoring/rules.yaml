@@ -220,6 +220,12 @@ VaultyardPluginFailed:
 VaultyardSettingsDrifted:
   fires: [SettingsInSync False Drifted]
   quiet: [SettingsInSync True InSync]
+VaultyardProxiesNotSpread:
+  fires: [ProxiesSpread False SinglePointOfFailure]
+  quiet: [Ready True Ready]
+VaultyardCaNotBackedUp:
+  fires: [CaBackedUp False Failing]
+  quiet: [CaBackedUp True Stored]
 VaultyardVolumeTerminating:
   fires: [VolumesIntact False Terminating]
   quiet: [Ready True Ready]

@@ -231,7 +231,7 @@ impl fmt::Display for Finding {
             Self::AwaitsNodes { known } => write!(
                 f,
                 "the servers need nodes that an autoscaler has yet to create ({}); if a pod stays \
-                 Pending, check spec.servers.zones and the autoscaler's zones and limits",
+                 Pending, note that three servers need three zones, and check spec.servers.zones and the autoscaler's zones and limits",
                 known_zones(known)
             ),
             Self::OtherRegion { zone, example, .. } => write!(

@@ -79,13 +79,25 @@ fn name(object: &Value) -> &str {
     object["metadata"]["name"].as_str().unwrap_or_default()
 }
 
-/// Ignores terminating objects, and the ServiceAccount and root CA that Kubernetes adds to every namespace.
+/// Ignores terminating objects, and what Kubernetes and OpenShift add to every namespace.
 fn is_of_others(kind: Kind, object: &Value) -> bool {
     let metadata = &object["metadata"];
-    let of_kubernetes = [("ServiceAccount", "default"), ("ConfigMap", "kube-root-ca.crt")];
+    let of_kubernetes = [
+        ("ServiceAccount", "default"),
+        ("ServiceAccount", "builder"),
+        ("ServiceAccount", "deployer"),
+        ("ConfigMap", "kube-root-ca.crt"),
+        ("ConfigMap", "openshift-service-ca.crt"),
+    ];
+    let is_of_account = [
+        "kubernetes.io/service-account.name",
+        "openshift.io/internal-registry-auth-token.service-account",
+    ]
+    .iter()
+    .any(|it| metadata["annotations"][it].is_string());
     let ends = !metadata["deletionTimestamp"].is_null();
     let ours = metadata["labels"][MANAGED_BY] == VAULTYARD && kind.kind != "VaultCluster";
-    !(ends || ours || of_kubernetes.contains(&(kind.kind, name(object))))
+    !(ends || ours || is_of_account || of_kubernetes.contains(&(kind.kind, name(object))))
 }
 
 #[cfg(test)]
@@ -108,6 +120,7 @@ mod tests {
         assert!(!is("ConfigMap", json!({"name": "kube-root-ca.crt"})));
         assert!(is("ConfigMap", json!({"name": "settings"})));
         assert!(!is("ServiceAccount", json!({"name": "default"})));
+        assert!(!is("ServiceAccount", json!({"name": "builder"})));
         let ending = json!({"name": "vault-0", "deletionTimestamp": "2026-11-29T04:00:00Z"});
         assert!(!is("Pod", ending));
     }

@@ -24,7 +24,7 @@ async fn present(api: &Api, object: &Reference) -> Result<Option<Value>, Failure
 }
 
 /// Deletes an object that Vaultyard manages. Any other object is skipped and reported.
-pub(super) async fn delete(
+pub(crate) async fn delete(
     api: &Api,
     object: &Reference,
     progress: &Progress,

@@ -8,8 +8,10 @@ use vaultyard_api::Status;
 use vaultyard_daemon::document::named_or_default;
 use vaultyard_model::Cluster;
 use vaultyard_model::port::clock::Clock;
-use vaultyard_plan::production::{ObservedFacts, gaps};
+use vaultyard_model::status::ConditionType;
+use vaultyard_plan::production::{Gap, ObservedFacts, gaps};
 use vaultyard_plan::reconcilers::EXPIRY;
+use vaultyard_plan::survival::{BackupFacts, Fate, fates};
 use vaultyard_runtime::expiry;
 use vaultyard_runtime::failure::{Failure, Kind};
 use vaultyard_runtime::system::{self, SystemClock};
@@ -32,19 +34,35 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
     let status = status.filter(|status| status.name == cluster.name.as_str());
     let zones = status.as_ref().map_or(cluster.servers.zones.len(), zones);
     let expiring = expiring(cluster, target, status.as_ref());
+    let mut lost = 0;
+    if target == Target::Kubernetes {
+        // The status describes the running document, which may name other stores.
+        let is_current = admin.declared().await.is_ok_and(|it| {
+            it.document.cluster.stores() == cluster.stores()
+                && it.document.cluster.keys == cluster.keys
+        });
+        lost = print_fates(cluster, status.as_ref().filter(|_| is_current))?;
+    }
     let snapshots = status.and_then(|status| status.snapshots);
     let known = ObservedFacts {
         one_machine: target == Target::Local,
         zones: (zones > 0).then_some(zones),
         restore_tested: snapshots.map(|all| all.iter().any(|snapshot| snapshot.proven.is_some())),
     };
-    let gaps = gaps(cluster, known);
+    let mut gaps = gaps(cluster, known);
+    if lost > 0 && gaps.is_empty() {
+        gaps.push(Gap {
+            what: "incomplete backup",
+            why: "the cluster cannot be rebuilt as it is",
+            remedy: "fix the items marked LOST",
+        });
+    }
     if gaps.is_empty() && expiring.is_none() {
         output::data(format!("no known issue blocks {} from production", cluster.name))?;
         return Ok(ExitCode::SUCCESS);
     }
     let same = SameCluster::new(common, system::variable);
-    let row = |gap: &vaultyard_plan::production::Gap| {
+    let row = |gap: &Gap| {
         let command = gap.remedy.strip_prefix("vaultyard ").map(|it| same.command(it));
         vec![gap.what.to_owned(), gap.why.to_owned(), command.unwrap_or(gap.remedy.to_owned())]
     };
@@ -60,6 +78,35 @@ pub(crate) async fn run(common: &Common, file: Option<&Path>) -> Result<ExitCode
     let what = format!("{issues} {things} {} from production", cluster.name);
     Err(Failure::text(Kind::Failed, what)
         .hint("run `vaultyard explain FIELD` for the documentation of a field"))
+}
+
+/// Prints what would survive the Kubernetes cluster, and returns how many things would not.
+fn print_fates(cluster: &Cluster, status: Option<&Status>) -> Result<usize, Failure> {
+    let facts = status.filter(|it| it.leader().is_some()).map(|status| {
+        let holds = |kind| status.condition(kind).is_some_and(|it| it.status == "True");
+        let in_bucket = status
+            .snapshots
+            .iter()
+            .flatten()
+            .filter(|it| it.bucket.is_some() && it.fault.is_none());
+        BackupFacts {
+            snapshot: in_bucket.filter_map(|it| it.taken.as_deref()).max(),
+            has_keys: holds(ConditionType::KeysKept),
+            has_ca: holds(ConditionType::CaBackedUp),
+        }
+    });
+    let fates = fates(cluster, facts);
+    let row = |(item, fate): &(&str, Fate)| {
+        let (verdict, detail) = match fate {
+            Fate::Kept(it) => ("kept", it),
+            Fate::Unknown(it) => ("unknown", it),
+            Fate::Lost(it) => ("LOST", it),
+        };
+        [*item, verdict, detail].map(str::to_owned).into()
+    };
+    let table = output::table(&["ITEM", "WOULD BE", "DETAILS"], fates.iter().map(row).collect());
+    output::data(format!("If this Kubernetes cluster disappeared now:\n\n{}\n", table.trim_end()))?;
+    Ok(fates.iter().filter(|it| matches!(it.1, Fate::Lost(_))).count())
 }
 
 /// Describes the certificates that are about to expire: those of the running cluster, or else those of the document.

@@ -9,7 +9,7 @@ use vaultyard_pipeline::{Access, Selected, pipeline_of, select};
 use vaultyard_runtime::failure::{Failure, Kind, bad_input, cannot};
 use vaultyard_runtime::system;
 
-use super::{deliver, known, with_context};
+use super::{known, with_context};
 use crate::arguments::images::ImageCommand;
 use crate::arguments::settings::SettingsCommand;
 use crate::arguments::{
@@ -65,17 +65,12 @@ pub(crate) async fn environment(
                     | SettingsCommand::Apply { .. }
             )
     );
-    let is_offline = matches!(
-        command,
-        Command::Render(_)
-            | Command::Settings(SettingsCommand::Check(_))
-            | Command::Certificates(Certificates {
-                command: Some(CertificatesCommand::Csr(_)),
-                ..
-            })
-    );
     let access = match command {
-        _ if is_offline => Access::Offline,
+        Command::Render(_)
+        | Command::Settings(SettingsCommand::Check(_))
+        | Command::Certificates(Certificates {
+            command: Some(CertificatesCommand::Csr(_)), ..
+        }) => Access::Offline,
         Command::Up(_)
         | Command::Apply(_)
         | Command::Snapshot(Snapshot::Import(_))
@@ -86,9 +81,21 @@ pub(crate) async fn environment(
     if let Command::Up(up) = command {
         up.without_settings |= up.document.file.is_none();
     }
+    // `check --services` reports on the pipeline's bucket, so it must not depend on it.
+    let uses_copy =
+        access == Access::Offline || matches!(command, Command::Check(it) if it.services);
     let (mut file, mut images) = inputs(command);
     // A command that applies a document must not take it from an outdated log.
     let (mut pipeline, folder) = match file {
+        _ if uses_copy => {
+            let pipeline = super::declared(common)?;
+            let folder = vaultyard_pipeline::Folder::open_copy(
+                common.state.as_deref(),
+                &pipeline,
+                &common.pipeline,
+            )?;
+            (pipeline, folder)
+        }
         Some(_) => known(common).await?,
         None => super::emergency::known_or_copy(common, name).await?,
     };
@@ -101,7 +108,13 @@ pub(crate) async fn environment(
             let ([own, server], (own_before, server_before)) =
                 (given.unwrap_or_default(), running.map(|it| (it.vaultyard, it.server)).unzip());
             let both = [own.or(own_before), server.or(server_before)];
-            let release = deliver::read(common, &common.pipeline, both).await?.0.release;
+            let on_kubernetes = folder.on_kubernetes(
+                &vaultyard_pipeline::pipeline(&common.pipeline)?,
+                common.target == Target::Kubernetes,
+            )?;
+            let release =
+                vaultyard_pipeline::PipelineFiles::read(&common.pipeline, &on_kubernetes, both)?
+                    .release;
             (release.digest().map_err(bad_input)?, release)
         }
         running => running?,
@@ -150,7 +163,7 @@ pub(crate) async fn environment(
 fn inputs(command: &mut Command) -> (Option<&mut Option<PathBuf>>, Option<&mut Images>) {
     match command {
         Command::Up(up) => (Some(&mut up.document.file), Some(&mut up.images)),
-        Command::Check(check) => (Some(&mut check.document.file), None),
+        Command::Check(check) => (Some(&mut check.document.file), Some(&mut check.images)),
         Command::Certificates(Certificates {
             command: Some(CertificatesCommand::Csr(csr)),
             ..

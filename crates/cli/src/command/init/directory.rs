@@ -59,7 +59,7 @@ fn create_file(path: &Path, file: &File, created: &mut Vec<PathBuf>) -> std::io:
         fs::create_dir(directory)?;
         created.push(directory.to_owned());
     }
-    let mode = if file.path == PASSWORD { 0o600 } else { 0o666 };
+    let mode = if [PASSWORD, super::backup::IDENTITY].contains(&file.path) { 0o600 } else { 0o666 };
     let mut new = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
     created.push(path.to_owned());
     new.write_all(file.content.expose())

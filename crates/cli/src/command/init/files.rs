@@ -36,7 +36,12 @@ fn templates(platform: Platform) -> [(&'static str, &'static str); 9] {
         };
     }
     let [base, acceptance, production] = match platform {
-        Platform::Local | Platform::Kubernetes => documents!("."),
+        Platform::Local => documents!("."),
+        Platform::Kubernetes => [
+            template!("vaultyard.yaml"),
+            template!("acceptance.yaml"),
+            template!("kubernetes/production.yaml"),
+        ],
         Platform::Gke => documents!("gke"),
         Platform::Eks => documents!("eks"),
         Platform::Aks => documents!("aks"),
@@ -103,6 +108,7 @@ fn substitutions(values: &Values) -> BTreeMap<&'static str, String> {
         ("image", image),
         ("server_image", server_image),
     ]);
+    all.extend(super::backup::substitutions(values));
     all.extend(values.cloud.iter().flat_map(Cloud::substitutions));
     all
 }

@@ -76,6 +76,11 @@ pub(super) const RESOURCE_GROUP: Flag = Flag {
     expected: "the resource group of the AKS cluster and the DNS zone, such as vault",
     is_valid: |text| ResourceGroup::new(text).is_some(),
 };
+pub(super) const S3_BUCKET: Flag = Flag {
+    name: "--s3-bucket",
+    expected: "the URL of the bucket, such as https://s3.example.com/vault",
+    is_valid: |text| super::backup::location(text).is_some(),
+};
 pub(super) const IMAGE: Flag = Flag {
     name: "--image",
     expected: "Vaultyard's image, as REPOSITORY@sha256:DIGEST",

@@ -17,6 +17,7 @@ pub(super) fn describe(values: &Values, directory: &Path, has_git_user: bool) ->
         steps.push(format!("cd {}", quoted_path(directory)));
     }
     steps.extend(values.cloud.iter().flat_map(|cloud| prepare(&cloud.services, values)));
+    steps.extend(super::backup::steps(values));
     // A release that needs an approval must have an author.
     let needs_author = values.requires_approval && !has_git_user;
     steps.push(format!(
@@ -38,7 +39,8 @@ pub(super) fn describe(values: &Values, directory: &Path, has_git_user: bool) ->
              and a StorageClass."
         }
         Platform::Aks => {
-            "Set CLUSTER to the name of the AKS cluster. It needs the OIDC issuer, workload identity and application routing."
+            "Set CLUSTER to the name of the AKS cluster. It needs the OIDC issuer, workload identity and application routing \
+             with the Gateway API."
         }
     };
     format!(
@@ -62,8 +64,7 @@ fn prepare(services: &Services, values: &Values) -> Vec<String> {
             format!("export AWS_REGION={region}"),
             apply.to_owned(),
             "aws eks update-kubeconfig --name \"$CLUSTER\"".to_owned(),
-            // Vaultyard does not read the profiles of the AWS CLI.
-            "eval \"$(aws configure export-credentials --format env)\"".to_owned(),
+            "export AWS_PROFILE=\"${AWS_PROFILE:-default}\"".to_owned(),
         ],
         Services::Azure { subscription, resource_group, .. } => {
             let group = quoted(resource_group);

@@ -25,6 +25,7 @@ pub(super) struct Values {
     /// Vaultyard's image and the servers' image.
     pub(super) images: Option<[String; 2]>,
     pub(super) cloud: Option<Cloud>,
+    pub(super) backup: Option<super::backup::Backup>,
 }
 
 impl Values {
@@ -58,6 +59,7 @@ impl Values {
             version,
             requires_approval: !approvers.is_empty(),
             approvers,
+            backup: super::backup::Backup::new(arguments)?,
             cloud: Cloud::new(arguments, platform, prompt)?,
             images: has_images.then(images).transpose()?,
         })
@@ -69,7 +71,8 @@ fn validate_flags(arguments: &Init, platform: Platform) -> Result<(), Failure> {
     use Platform::{Aks, Eks, Gke, Kubernetes, Openshift};
     let on_kubernetes = &[Kubernetes, Gke, Eks, Aks, Openshift];
     let region = if platform == Eks { flags::AWS_REGION } else { flags::REGION };
-    let all: [(Flag, _, &[Platform]); 11] = [
+    let all: [(Flag, _, &[Platform]); 12] = [
+        (flags::S3_BUCKET, &arguments.s3_bucket, &[Kubernetes, Openshift]),
         (IMAGE, &arguments.image, on_kubernetes),
         (SERVER_IMAGE, &arguments.server_image, on_kubernetes),
         (flags::PROJECT, &arguments.project, &[Gke]),

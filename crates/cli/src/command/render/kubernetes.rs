@@ -5,17 +5,17 @@ use std::path::Path;
 use serde_json::Value;
 use vaultyard_admin::kubernetes::install;
 use vaultyard_controllers::declared;
-use vaultyard_render::kubernetes::{shared, workload, yaml};
+use vaultyard_render::kubernetes::{gitops, shared, workload, yaml};
 use vaultyard_runtime::failure::{Failure, failed};
 
 use crate::arguments::{Common, Images};
 
-/// Renders all objects in the order for `kubectl apply`. They are exactly what `up` installs and the cluster controller
-/// reconciles, so applying them again changes nothing. The CRDs are excluded because all clusters share them.
+/// Renders what `up` installs, in the order for `kubectl apply`. The CRDs are excluded because all clusters share them.
 pub(crate) fn objects(
     common: &Common,
     file: Option<&Path>,
     images: &Images,
+    with_workloads: bool,
 ) -> Result<String, Failure> {
     let document = common.kubernetes_location().document(file)?;
     let release = vaultyard_admin::images::release(&images.options())?;
@@ -29,7 +29,15 @@ pub(crate) fn objects(
     let mut all = install::objects(&document, &release)?;
     all.retain(|object| !object.is_shared());
     let text = declared::text_of(&all);
-    all.extend(workload(&document.cluster, &release, &text));
+    // They follow the namespaces.
+    all.splice(2..2, gitops::objects(&document.cluster));
+    if with_workloads {
+        all.extend(workload(&document.cluster, &release, &text));
+    } else if !common.quiet {
+        eprintln!(
+            "Note: if you sync a file that has the StatefulSet, sync the output of --with-workloads once before this, so that the servers are not pruned"
+        );
+    }
     Ok(yaml(&all))
 }
 

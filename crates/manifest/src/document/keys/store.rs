@@ -4,7 +4,9 @@ use std::path::PathBuf;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use vaultyard_model::cluster::{AwsRegion, AzureAccount, AzureContainer, Bucket, Prefix, Web};
+use vaultyard_model::cluster::{
+    AwsRegion, AzureAccount, AzureContainer, Bucket, CaBundle, Prefix, Web,
+};
 
 use crate::scalar::FormattedString;
 
@@ -88,6 +90,15 @@ pub(crate) struct S3 {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-vaultyard-default" = "the regional endpoint"))]
     pub(crate) endpoint: Option<FormattedString<Web>>,
+    /// A file with `aws_access_key_id` and `aws_secret_access_key`, as in `~/.aws/credentials`. Pods read the entry with
+    /// the file's name in `spec.keys.filesSecret`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "the cloud identity, or the AWS environment variables"))]
+    pub(crate) credentials_file: Option<FormattedString<PathBuf>>,
+    /// The CA certificates (PEM) of a custom endpoint.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-vaultyard-default" = "the system's CAs"))]
+    pub(crate) ca_bundle: Option<FormattedString<CaBundle>>,
 }
 
 /// An Azure Blob Storage container.

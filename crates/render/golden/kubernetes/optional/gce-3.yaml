@@ -164,6 +164,13 @@ rules:
   verbs:
   - create
 - apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - list
+  - watch
+- apiGroups:
   - ""
   resourceNames:
   - vault-event-00
@@ -295,6 +302,10 @@ metadata:
     cloud.google.com/app-protocols: "{\"https\":\"HTTPS\"}"
     cloud.google.com/backend-config: "{\"ports\":{\"https\":\"vault\"}}"
     cloud.google.com/neg: "{\"ingress\":true}"
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
   labels:
     app.kubernetes.io/component: proxy
     app.kubernetes.io/instance: vault
@@ -327,6 +338,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-proxy
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   replicas: 3
   revisionHistoryLimit: 10
@@ -433,6 +449,15 @@ spec:
           type: RuntimeDefault
       serviceAccountName: vault-proxy
       terminationGracePeriodSeconds: 183
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -444,6 +469,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: proxy
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
           name: vault-document
@@ -462,6 +497,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   timeoutSec: 130
   connectionDraining:
@@ -486,6 +526,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   redirectToHttps:
     enabled: true
@@ -501,6 +546,10 @@ metadata:
     kubernetes.io/ingress.class: gce
     kubernetes.io/ingress.global-static-ip-name: vault-address
     networking.gke.io/v1beta1.FrontendConfig: vault
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
   labels:
     app.kubernetes.io/instance: vault
     app.kubernetes.io/managed-by: vaultyard

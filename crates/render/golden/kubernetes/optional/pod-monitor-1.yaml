@@ -164,6 +164,13 @@ rules:
   verbs:
   - create
 - apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - list
+  - watch
+- apiGroups:
   - ""
   resourceNames:
   - vault-event-00
@@ -368,6 +375,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-servers
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   egress:
   - ports:
@@ -467,6 +479,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-proxy
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   egress:
   - ports:
@@ -518,6 +535,11 @@ metadata:
     release: prometheus
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   namespaceSelector:
     matchNames:
@@ -542,6 +564,11 @@ metadata:
     release: prometheus
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   groups:
   - name: vaultyard-vault-vault
@@ -1145,6 +1172,29 @@ spec:
           differences, and `vaultyard settings apply` to revert them. The audit log shows who made
           the change.
         runbook_url: docs/monitoring.md#vaultyardsettingsdrifted
+    - alert: VaultyardProxiesNotSpread
+      expr: >-
+        max by (reason)
+        (vaultyard_condition{type="ProxiesSpread",status="False",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
+      for: 10m
+      labels:
+        severity: warning
+        namespace: vault
+      annotations:
+        summary: "vault/vault: a zone has no proxy ({{ $labels.reason }})"
+        description: "SinglePointOfFailure: the loss of one node or zone fails every request. Bring back the other nodes."
+        runbook_url: docs/monitoring.md#vaultyardproxiesnotspread
+    - alert: VaultyardCaNotBackedUp
+      expr: >-
+        max(vaultyard_condition{type="CaBackedUp",status="False",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
+      for: 30m
+      labels:
+        severity: warning
+        namespace: vault
+      annotations:
+        summary: "vault/vault: the private CA is not backed up"
+        description: A rebuilt cluster would have another CA. Run `vaultyard status` for the cause.
+        runbook_url: docs/monitoring.md#vaultyardcanotbackedup
     - alert: VaultyardVolumeTerminating
       expr: >-
         max(vaultyard_condition{type="VolumesIntact",status="False",namespace="vault-operations",pod=~"vault-cluster-controller-.+"}) == 1
@@ -1215,6 +1265,11 @@ metadata:
     grafana_dashboard: "1"
   name: vault-dashboard
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 data:
   vault-vault.json: |
     {
@@ -1323,7 +1378,7 @@ data:
           "targets": [
             {
               "refId": "A",
-              "expr": "max(vault_autopilot_failure_tolerance{namespace=\"vault\",pod=~\"vault-[0-8]\"} and on (pod) vaultyard_server_leader{namespace=\"vault\",pod=~\"vault-[0-8]\"} == 1) or vector(0)",
+              "expr": "max(vaultyard_condition{type=\"ProxiesSpread\",reason=\"SinglePointOfFailure\",namespace=\"vault-operations\",pod=~\"vault-cluster-controller-.+\"}) * 0 or max(vault_autopilot_failure_tolerance{namespace=\"vault\",pod=~\"vault-[0-8]\"} and on (pod) vaultyard_server_leader{namespace=\"vault\",pod=~\"vault-[0-8]\"} == 1) or vector(0)",
               "legendFormat": "",
               "instant": true
             }

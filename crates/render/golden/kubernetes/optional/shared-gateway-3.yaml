@@ -164,6 +164,13 @@ rules:
   verbs:
   - create
 - apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - list
+  - watch
+- apiGroups:
   - ""
   resourceNames:
   - vault-event-00
@@ -283,6 +290,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-proxy
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   replicas: 3
   revisionHistoryLimit: 10
@@ -389,6 +401,15 @@ spec:
           type: RuntimeDefault
       serviceAccountName: vault-proxy
       terminationGracePeriodSeconds: 128
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -400,6 +421,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: proxy
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
           name: vault-document
@@ -418,6 +449,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   targetRefs:
   - group: ""
@@ -440,6 +476,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   parentRefs:
   - group: gateway.networking.k8s.io

@@ -164,6 +164,13 @@ rules:
   verbs:
   - create
 - apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - list
+  - watch
+- apiGroups:
   - ""
   resourceNames:
   - vault-event-00
@@ -246,6 +253,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   ports:
   - name: api
@@ -272,6 +284,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault-proxy
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   replicas: 3
   revisionHistoryLimit: 10
@@ -378,6 +395,15 @@ spec:
           type: RuntimeDefault
       serviceAccountName: vault-proxy
       terminationGracePeriodSeconds: 183
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 20
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       topologySpreadConstraints:
       - labelSelector:
           matchLabels:
@@ -389,6 +415,16 @@ spec:
         nodeTaintsPolicy: Honor
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: proxy
+            app.kubernetes.io/instance: vault
+        matchLabelKeys:
+        - pod-template-hash
+        maxSkew: 1
+        nodeTaintsPolicy: Honor
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
           name: vault-document
@@ -407,6 +443,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   targetRefs:
   - group: ""
@@ -429,6 +470,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   default:
     checkIntervalSec: 5
@@ -455,6 +501,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   default:
     timeoutSec: 130
@@ -474,6 +525,11 @@ metadata:
     app.kubernetes.io/name: vaultyard
   name: vault
   namespace: vault
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   parentRefs:
   - group: gateway.networking.k8s.io

@@ -71,6 +71,11 @@ fn on_the_application(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
         ),
         rule("", "pods", names.every_server(), FOLLOW),
         rule("", "pods/eviction", names.every_server(), ["create"]),
+        // To see where the proxies are. The names of EndpointSlices are generated.
+        PolicyRule {
+            resource_names: None,
+            ..rule("discovery.k8s.io", "endpointslices", [], FOLLOW)
+        },
         rule("", "events", names.events(), WRITE),
     ];
     rules.extend(optional(cluster, names, Scope::Application));
@@ -79,7 +84,7 @@ fn on_the_application(cluster: &Cluster, names: &Names) -> Vec<PolicyRule> {
 
 /// Returns the rules for exactly the optional objects that the document requests in this namespace.
 fn optional(cluster: &Cluster, names: &Names, scope: Scope) -> Vec<PolicyRule> {
-    let all = named(cluster, names, scope).into_iter();
+    let all = named(crate::kubernetes::optional::objects(cluster, names), names, scope).into_iter();
     all.map(|((group, resource), objects)| rule(group, resource, objects, KEEP)).collect()
 }
 

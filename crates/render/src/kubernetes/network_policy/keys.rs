@@ -13,11 +13,6 @@ use crate::kubernetes::pod;
 /// ways.
 const GOOGLE_IDENTITY: [(&str, &[i32]); 2] =
     [("169.254.169.254/32", &[80, 8080]), ("169.254.169.252/32", &[987, 988])];
-/// The AWS credential endpoints: the instance role, and Pod Identity over IPv4 and IPv6. Web identity uses an ordinary
-/// service.
-const AWS_IDENTITY: [(&str, &[i32]); 3] =
-    [("169.254.169.254/32", &[80]), ("169.254.170.23/32", &[80]), ("fd00:ec2::23/128", &[80])];
-
 /// The Azure endpoint for the machine's managed identity.
 const AZURE_IDENTITY: (&str, &[i32]) = ("169.254.169.254/32", &[80]);
 
@@ -58,9 +53,10 @@ pub(super) fn google_egress() -> [NetworkPolicyEgressRule; 2] {
     GOOGLE_IDENTITY.map(|(block, ports)| to_block(block, ports))
 }
 
-/// Returns the rules for the AWS credential endpoints.
-pub(super) fn aws_egress() -> [NetworkPolicyEgressRule; 3] {
-    AWS_IDENTITY.map(|(block, ports)| to_block(block, ports))
+/// Returns the rule for the instance role and the Pod Identity agent. It has no addresses, because Cilium counts the agent
+/// as the host, which no `ipBlock` matches (cilium/cilium#34387).
+pub(super) fn aws_egress() -> [NetworkPolicyEgressRule; 1] {
+    [NetworkPolicyEgressRule { to: None, ports: Some(vec![port("TCP", 80)]) }]
 }
 
 /// Returns the rule for Azure's managed identity.

@@ -75,7 +75,23 @@ const CHANGES: [Row; 4] = [
 ];
 
 /// The alerts on conditions that exist only on Kubernetes.
-const KUBERNETES: [Row; 5] = [
+const KUBERNETES: [Row; 7] = [
+    Row {
+        name: "VaultyardProxiesNotSpread",
+        matchers: r#"type="ProxiesSpread",status="False""#,
+        lasting: "10m",
+        severity: WARNING,
+        summary: "a zone has no proxy ({{ $labels.reason }})",
+        description: "SinglePointOfFailure: the loss of one node or zone fails every request. Bring back the other nodes.",
+    },
+    Row {
+        name: "VaultyardCaNotBackedUp",
+        matchers: r#"type="CaBackedUp",status="False""#,
+        lasting: "30m",
+        severity: WARNING,
+        summary: "the private CA is not backed up",
+        description: "A rebuilt cluster would have another CA. Run `vaultyard status` for the cause.",
+    },
     Row {
         name: "VaultyardVolumeTerminating",
         matchers: r#"type="VolumesIntact",status="False""#,

@@ -15,6 +15,8 @@ pub(super) fn panels(subject: &Subject<'_>) -> [Panel; 5] {
         None => format!("max{}", subject.leader("vault_autopilot_failure_tolerance")),
         Some(_) => format!("count({} == 0) - 1", subject.server("vaultyard_server_sealed")),
     };
+    let single = subject.condition(r#"type="ProxiesSpread",reason="SinglePointOfFailure""#);
+    let tolerance = format!("max({single}) * 0 or {tolerance}");
     let verified = subject.server("vaultyard_snapshot_proven_timestamp_seconds");
     let keys = |status| subject.condition(&format!(r#"type="KeysKept",status="{status}""#));
     let expiry = subject.expiries();

@@ -54,6 +54,10 @@ fn add_mirror(collector: &mut Collector<'_>, mirror: &Repository) {
         all.enable(project.clone(), "containeranalysis");
         let target = Target::Project(project.clone());
         all.grant(None, Grant::new(checker, "containeranalysis.occurrences.viewer", &target));
+        if *checker == deliverers {
+            // They name the registry's project as their quota project.
+            all.grant(None, Grant::new(checker, "serviceusage.serviceUsageConsumer", &target));
+        }
     }
 }
 

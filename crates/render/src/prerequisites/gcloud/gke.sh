@@ -27,4 +27,4 @@ gcloud container clusters describe "$CLUSTER_NAME" --project="$PROJECT" --locati
     --enable-private-nodes --no-enable-master-authorized-networks \
     --workload-pool="$PROJECT.svc.id.goog" --workload-metadata=GKE_METADATA \
     --service-account="$NODE_ACCOUNT" --scopes=cloud-platform --machine-type="$MACHINE_TYPE" --shielded-secure-boot \
-    --num-nodes=1 --enable-autoscaling --min-nodes=1 --max-nodes=3
+    --disk-size=25 --num-nodes=1 --enable-autoscaling --min-nodes=1 --max-nodes=3

@@ -18,27 +18,36 @@ use crate::prerequisites::need::{Access, Account, Contents, Principal};
 const ROLE: &str = "eks.amazonaws.com/role-arn";
 
 pub(super) fn module(all: &Prerequisites) -> Option<String> {
-    let (mut module, mut policies) = (Module::default(), BTreeMap::new());
+    let (mut module, mut policies, mut buckets) =
+        (Module::default(), BTreeMap::new(), BTreeMap::new());
     for need in &all.needs {
         match provide(&mut module, all, &need.access) {
             None => module.by_hand.push(need.by_hand()),
             Some(statements) if statements.is_empty() => {}
-            Some(statements) => {
-                let policy = policies.entry(need.principal.label());
-                policy.or_insert((&need.principal, Vec::new())).1.extend(statements);
-            }
+            Some(statements) => match (&need.principal, &need.access) {
+                (Principal::Account(account), _) => policies
+                    .entry(need.principal.label())
+                    .or_insert((account, Vec::new()))
+                    .1
+                    .extend(statements),
+                (Principal::Each(input), Access::Objects(Store::S3 { bucket, region, .. }, _)) => {
+                    buckets
+                        .entry(bucket)
+                        .or_insert((region, Vec::new()))
+                        .1
+                        .push((*input, statements));
+                }
+                _ => module.by_hand.push(need.by_hand()),
+            },
         }
     }
-    for (label, (principal, statements)) in policies {
+    for (bucket, (region, grants)) in buckets {
+        resources::bucket_policy(&mut module, bucket, region, grants);
+    }
+    for (label, (account, statements)) in policies {
         module.add(Block::data("aws_iam_policy_document", &label).nest(statements));
         let policy = Block::resource("aws_iam_role_policy", &label);
-        let policy = match principal {
-            Principal::Account(account) => policy.set("role", role(&mut module, &label, account)),
-            Principal::Each(input) => {
-                let roles = module.input(*input);
-                policy.set("for_each", roles).set("role", "each.value")
-            }
-        };
+        let policy = policy.set("role", role(&mut module, &label, account));
         let document = format!("data.aws_iam_policy_document.{label}.json");
         module.add(policy.text("name_prefix", "vaultyard-").set("policy", document));
     }
@@ -48,9 +57,10 @@ pub(super) fn module(all: &Prerequisites) -> Option<String> {
 /// Adds the resources for this access and returns the statements that allow it, or `None` if it is not at AWS.
 fn provide(module: &mut Module, all: &Prerequisites, access: &Access) -> Option<Vec<Block>> {
     Some(match access {
-        Access::Objects(Store::S3 { bucket, prefix, region, endpoint }, contents)
-            if is_at_aws(endpoint) =>
-        {
+        Access::Objects(
+            Store::S3 { bucket, prefix, region, endpoint, credentials_file: None, .. },
+            contents,
+        ) if is_at_aws(endpoint) => {
             let arn = resources::bucket(module, all, bucket, region);
             let objects = |start: &str| quoted(format!("${{{arn}}}/{prefix}/{start}*"));
             let mut statements = vec![allow(&["s3:ListBucket"], &arn)];

@@ -14,7 +14,14 @@ use crate::sample;
 
 fn s3(prefix: &str) -> Store {
     let (bucket, prefix) = (Bucket::new("example-vault").unwrap(), Prefix::new(prefix).unwrap());
-    Store::S3 { bucket, prefix, region: AwsRegion::new("eu-west-1").unwrap(), endpoint: None }
+    Store::S3 {
+        bucket,
+        prefix,
+        region: AwsRegion::new("eu-west-1").unwrap(),
+        endpoint: None,
+        credentials_file: None,
+        ca_bundle: None,
+    }
 }
 
 fn at_aws(key: &str) -> Cluster {

@@ -45,6 +45,17 @@ async fn a_change_of_leader_is_waited_for() {
 }
 
 #[tokio::test]
+async fn a_load_balancer_s_404_is_waited_for_and_the_server_s_is_final() {
+    let [page, json] = [
+        "HTTP/1.1 404 Not Found\r\ncontent-length: 3\r\n\r\n404",
+        "HTTP/1.1 404 Not Found\r\ncontent-length: 2\r\n\r\n{}",
+    ]
+    .map(Act::Answer);
+    let (result, asked) = write(vec![page, json], Duration::from_secs(60), Expected::Success).await;
+    assert!(matches!((result, asked), (Err(Reason::Answer(_)), 2)));
+}
+
+#[tokio::test]
 async fn any_other_refusal_is_final() {
     let (result, asked) = write(vec![FAULT], Duration::from_secs(60), Expected::Success).await;
     assert!(matches!(result, Err(Reason::Answer(answer)) if answer.came.has_status(500)));

@@ -70,6 +70,14 @@ fn tolerance(status: &Status, shares_storage: bool) -> Option<Answer> {
     Some(match available.checked_sub(needed) {
         None => (Tone::Bad.badge("No quorum"), detail),
         Some(0) => (Tone::Warning.badge("None"), detail),
+        Some(_)
+            if status
+                .conditions
+                .iter()
+                .any(|it| it.reason == vaultyard_plan::spread::SINGLE_POINT) =>
+        {
+            (Tone::Warning.badge("None"), "all proxies share a node or a zone".to_owned())
+        }
         Some(spare) => (Tone::Good.badge(count(spare, "server")), detail),
     })
 }

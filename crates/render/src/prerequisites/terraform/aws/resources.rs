@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use vaultyard_model::DnsName;
 use vaultyard_model::cluster::{AwsKey, AwsRegion, Bucket, Store, ZoneId};
 
+use crate::prerequisites::input::Input;
 use crate::prerequisites::list::Prerequisites;
 use crate::prerequisites::need::{Access, Contents};
 use crate::prerequisites::resource::{NONCURRENT_DAYS, ROTATION_DAYS, label};
@@ -42,6 +43,49 @@ pub(super) fn bucket(
         );
     }
     format!("aws_s3_bucket.{label}.arn")
+}
+
+/// Adds a bucket policy for the roles of people. Only AWS may attach a policy to a role of IAM Identity Center.
+pub(super) fn bucket_policy(
+    module: &mut Module,
+    name: &Bucket,
+    region: &AwsRegion,
+    grants: Vec<(Input, Vec<Block>)>,
+) {
+    let (label, mut documents) = (label(&[name.as_str()]), Vec::new());
+    for (number, (input, statements)) in grants.into_iter().enumerate() {
+        let (roles, label) = (module.input(input), format!("{label}_{number}"));
+        module.add(
+            Block::data("aws_iam_role", input.name)
+                .set("for_each", &roles)
+                .set("name", "each.value"),
+        );
+        let principal = || {
+            Block::new("principals")
+                .text("type", "AWS")
+                .set("identifiers", format!("[data.aws_iam_role.{}[each.key].arn]", input.name))
+        };
+        let statements = statements.into_iter().map(|it| it.nest([principal()]));
+        module.add(
+            Block::data("aws_iam_policy_document", &label).set("for_each", &roles).nest(statements),
+        );
+        documents.push((
+            format!("length({roles})"),
+            format!("values(data.aws_iam_policy_document.{label})[*].json"),
+        ));
+    }
+    let (counts, documents): (Vec<_>, Vec<_>) = documents.into_iter().unzip();
+    module.add(
+        Block::data("aws_iam_policy_document", &label)
+            .set("source_policy_documents", format!("concat({})", documents.join(", "))),
+    );
+    module.add(
+        Block::resource("aws_s3_bucket_policy", &label)
+            .set("count", format!("min(1, {})", counts.join(" + ")))
+            .text("region", region)
+            .set("bucket", format!("aws_s3_bucket.{label}.id"))
+            .set("policy", format!("data.aws_iam_policy_document.{label}.json")),
+    );
 }
 
 /// Returns a rule that removes what deleted objects and interrupted uploads leave behind.

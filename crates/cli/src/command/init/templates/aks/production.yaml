@@ -11,6 +11,8 @@ spec:
       azureKeyVault: {vaultUrl: "https://%unique%.vault.azure.net", keyName: production}
     store:
       azureBlob: {account: %unique%, container: production-keys}
+  certificates:
+    backup: true
   snapshots:
     interval: 1h
     retain: 48

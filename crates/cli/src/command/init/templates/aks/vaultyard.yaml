@@ -20,8 +20,8 @@ spec:
         resourceGroup: %resource_group%
         zone: "%domain%"
   ingress:
-    # The application routing add-on.
-    className: webapprouting.kubernetes.azure.com
+    # Application routing with the Gateway API, on Kubernetes 1.35 or later.
+    gatewayApi: {gatewayClassName: approuting-istio}
   settings: [settings.yaml]
   settingsSecrets:
     checks-password:

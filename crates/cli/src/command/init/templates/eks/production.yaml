@@ -7,6 +7,8 @@ spec:
       awsKms: {keyId: alias/vault-production, region: %region%}
     store:
       s3: {bucket: vault-%account%-production-keys, region: %region%}
+  certificates:
+    backup: true
   snapshots:
     interval: 1h
     retain: 48

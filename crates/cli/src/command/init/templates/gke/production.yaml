@@ -8,6 +8,8 @@ spec:
         key: projects/%project%/locations/%region%/keyRings/vault/cryptoKeys/production
     store:
       googleStorage: {bucket: %project%-vault-production-keys}
+  certificates:
+    backup: true
   snapshots:
     interval: 1h
     retain: 48

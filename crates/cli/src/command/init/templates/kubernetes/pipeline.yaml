@@ -8,6 +8,9 @@ metadata:
 spec:
   base: vaultyard.yaml
   verification: checks.yaml
+  # Releases, approvals and logs, shared by everyone who delivers or approves.
+  %unless_bucket%store:
+  %unless_bucket%  s3: {prefix: pipeline, %bucket%}
   # By digest. --image and --server-image, or VAULTYARD_IMAGE and VAULTYARD_SERVER_IMAGE, override them.
   %unless_images%images:
   %unless_images%  vaultyard: %image%

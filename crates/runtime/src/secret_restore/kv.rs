@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::failure::{Failure, Kind, failed};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -12,10 +13,9 @@ use tokio::time::{Instant, sleep};
 use vaultyard_model::Secret;
 use vaultyard_model::mount::{Mount, Purpose};
 use vaultyard_model::port::server::CallError;
-use vaultyard_runtime::failure::{Failure, Kind, failed};
 use vaultyard_vault::{Authorised, Client};
 
-use crate::Result;
+use super::Result;
 
 /// How long a request is repeated while the server rejects it temporarily.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -105,7 +105,7 @@ struct KeyList {
 }
 
 /// A client for concurrent KV requests to one server.
-pub(crate) struct KvClient {
+pub struct KvClient {
     template: Client,
     /// Unused clients, each with its own connection.
     idle: RefCell<Vec<Client>>,
@@ -115,7 +115,8 @@ pub(crate) struct KvClient {
 }
 
 impl KvClient {
-    pub(crate) fn new(client: &Client, token: &Secret, place: &'static str) -> Self {
+    /// Creates a client. `place` names the server in messages.
+    pub fn new(client: &Client, token: &Secret, place: &'static str) -> Self {
         Self {
             template: client.duplicate(),
             idle: RefCell::default(),

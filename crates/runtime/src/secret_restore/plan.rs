@@ -39,9 +39,9 @@ pub(super) enum PathError {
     NoNamespace(String),
 }
 
-impl PathError {
-    pub(super) fn hint(&self) -> &'static str {
-        match self {
+impl crate::failure::Advice for PathError {
+    fn advice(&self) -> Option<String> {
+        let advice = match self {
             Self::NotKv(..) => {
                 "restore the whole snapshot, or read from it with `vaultyard snapshot open`"
             }
@@ -52,7 +52,8 @@ impl PathError {
             Self::Deleted(_) => "choose an older snapshot from `vaultyard snapshot list`",
             Self::Overlap { .. } => "move that mount with `bao secrets move`, and try again",
             Self::NoNamespace(_) => "create, unseal or unlock the namespace, and try again",
-        }
+        };
+        Some(advice.to_owned())
     }
 }
 

@@ -8,14 +8,16 @@ mod plan;
 mod tests;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
-use vaultyard_runtime::failure::{Failure, Kind, bad_input};
-use vaultyard_runtime::progress::Progress;
 
-pub(crate) use self::kv::KvClient;
 use self::kv::{KvMount, KvSecret};
-pub use self::plan::SecretRestorePlan;
 use self::plan::{PathError, SecretChange};
-use crate::{OpenSnapshot, Result};
+use crate::failure::{Advice, Failure, Kind};
+use crate::progress::Progress;
+
+pub use self::kv::KvClient;
+pub use self::plan::SecretRestorePlan;
+
+type Result<T, E = Failure> = std::result::Result<T, E>;
 
 /// The number of requests in flight.
 const CONCURRENCY: usize = 8;
@@ -23,21 +25,21 @@ const CONCURRENCY: usize = 8;
 const REPORT_INTERVAL: usize = 500;
 
 /// Checks the syntax of a path, before a copy of the snapshot is started for it.
-pub(crate) fn check_path(path: &str) -> Result<()> {
-    plan::check(path).map_err(path_failure)
+pub fn check_path(path: &str) -> Result<()> {
+    plan::check(path).map_err(PathError::bad_input)
 }
 
 /// Reads the secrets at `path` from the snapshot's copy and from the cluster, and compares them.
-pub(crate) async fn plan(
-    snapshot: &OpenSnapshot,
+pub async fn plan(
+    (cluster, taken): (&str, jiff::Timestamp),
     path: &str,
     (source, live): (&KvClient, &KvClient),
     progress: &Progress,
 ) -> Result<SecretRestorePlan> {
     progress.waiting("listing the secrets in the snapshot");
     let (mounts, live_mounts) = (source.mounts().await?, live.mounts().await?);
-    let (mount, key) = plan::locate(&mounts, path).map_err(path_failure)?;
-    let is_mounted = plan::is_mounted(&live_mounts, mount).map_err(path_failure)?;
+    let (mount, key) = plan::locate(&mounts, path).map_err(PathError::bad_input)?;
+    let is_mounted = plan::is_mounted(&live_mounts, mount).map_err(PathError::bad_input)?;
     let from = source.describe(mount).await?;
     let to = if is_mounted { live.describe(mount).await? } else { from.clone() };
     let keys = select(source, &from, key).await?;
@@ -52,14 +54,14 @@ pub(crate) async fn plan(
     // An empty mount can be restored, but only on request.
     if !key.is_empty() && changes.iter().all(SecretChange::is_skipped) {
         let error = if changes.is_empty() { PathError::NoSecret } else { PathError::Deleted };
-        return Err(path_failure(error(path.to_owned())));
+        return Err(PathError::bad_input(error(path.to_owned())));
     }
     let is_empty = !is_mounted || live.list(&to, "").await?.is_empty();
     let current = if is_mounted { to.settings.as_ref() } else { None };
     let settings = plan::settings_to_restore(from.settings.as_ref(), current);
     Ok(SecretRestorePlan {
-        cluster: snapshot.cluster.clone(),
-        taken: snapshot.access.taken,
+        cluster: cluster.to_owned(),
+        taken,
         creates_mount: !is_mounted,
         settings: settings.filter(|_| is_empty && to.is_versioned()).cloned(),
         mount: to,
@@ -87,34 +89,25 @@ async fn select(source: &KvClient, mount: &KvMount, key: &str) -> Result<Vec<Str
 }
 
 /// Writes the changes of a plan to the cluster.
-pub(crate) async fn apply(
-    plan: &SecretRestorePlan,
-    live: &KvClient,
-    progress: &Progress,
-) -> Result<()> {
+pub async fn apply(plan: &SecretRestorePlan, live: &KvClient, progress: &Progress) -> Result<()> {
     let changes: Vec<_> = plan.changes.iter().filter(|it| it.writes()).collect();
     let all = plan::secrets(changes.len());
-    let applied = async {
-        if plan.creates_mount {
-            live.enable(&plan.mount).await?;
+
+    if plan.creates_mount {
+        live.enable(&plan.mount).await?;
+    }
+    if let Some(settings) = &plan.settings {
+        live.configure(&plan.mount, settings).await?;
+    }
+    progress.waiting(format!("restoring {all}"));
+    let writes = stream::iter(&changes).map(|change| write(live, &plan.mount, change));
+    let mut writes = writes.buffer_unordered(CONCURRENCY).enumerate();
+    while let Some((done, written)) = writes.next().await {
+        written?;
+        if done > 0 && done % REPORT_INTERVAL == 0 {
+            progress.waiting(format!("restored {done} of {all}"));
         }
-        if let Some(settings) = &plan.settings {
-            live.configure(&plan.mount, settings).await?;
-        }
-        progress.waiting(format!("restoring {all}"));
-        let writes = stream::iter(&changes).map(|change| write(live, &plan.mount, change));
-        let mut writes = writes.buffer_unordered(CONCURRENCY).enumerate();
-        while let Some((done, written)) = writes.next().await {
-            written?;
-            if done > 0 && done % REPORT_INTERVAL == 0 {
-                progress.waiting(format!("restored {done} of {all}"));
-            }
-        }
-        Ok(())
-    };
-    applied.await.map_err(|failure: Failure| {
-        failure.hint("run the command again: it shows a new plan, without the restored secrets")
-    })?;
+    }
     progress.done(format!("restored {all} in {}", plan.mount.prefix()));
     Ok(())
 }
@@ -134,9 +127,4 @@ async fn write(live: &KvClient, mount: &KvMount, change: &SecretChange) -> Resul
         return Err(Failure::text(Kind::Failed, what));
     }
     live.write_data(mount, key, data, current.version()).await
-}
-
-fn path_failure(error: PathError) -> Failure {
-    let hint = error.hint();
-    bad_input(error).hint(hint)
 }

@@ -1,7 +1,9 @@
-//! Decides when to repeat a request that a DNS provider answered with HTTP 429.
+//! Decides when to repeat a request that an API answered with HTTP 429.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use crate::Reply;
 
 /// The retry delays without `Retry-After`. They cover a burst; callers retry after that.
 const DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1500)];
@@ -17,19 +19,40 @@ pub struct Throttle {
 }
 
 impl Throttle {
+    /// Sends a request, and repeats it if it is throttled.
+    ///
+    /// # Errors
+    /// Returns the error of `send`, or that of `blocked` during a long `Retry-After`.
+    pub async fn send<E, F: Future<Output = Result<Reply, E>>>(
+        &self,
+        send: impl Fn() -> F,
+        blocked: impl Fn(&str) -> E,
+    ) -> Result<Reply, E> {
+        let now = || tokio::time::Instant::now().into_std();
+        if let Some(reason) = self.blocked(now()) {
+            return Err(blocked(reason));
+        }
+        let mut retries = 0;
+        loop {
+            let reply = send().await?;
+            let retry_after = reply.headers.get("retry-after").and_then(|it| it.to_str().ok());
+            match (reply.status == 429).then(|| self.record(retries, retry_after, now())).flatten()
+            {
+                Some(delay) => tokio::time::sleep(delay).await,
+                None => return Ok(reply),
+            }
+            retries += 1;
+        }
+    }
+
     /// Returns the reason if no request may be sent at this time.
-    pub fn blocked(&self, now: Instant) -> Option<&'static str> {
+    fn blocked(&self, now: Instant) -> Option<&'static str> {
         let until = (*self.blocked_until.lock().unwrap_or_else(PoisonError::into_inner))?;
         (now < until).then_some("the rate limit was exceeded; waiting for it to reset")
     }
 
     /// Records that a request was throttled after `retries` retries. Returns the delay before the next, if there is one.
-    pub fn record(
-        &self,
-        retries: usize,
-        retry_after: Option<&str>,
-        now: Instant,
-    ) -> Option<Duration> {
+    fn record(&self, retries: usize, retry_after: Option<&str>, now: Instant) -> Option<Duration> {
         let asked = retry_after.and_then(|it| it.parse().ok()).map(Duration::from_secs);
         if let Some(asked) = asked.filter(|it| *it > LONGEST_WAIT) {
             let until = now + asked.min(LONGEST_BLOCK);
@@ -41,7 +64,6 @@ impl Throttle {
 }
 
 #[cfg(test)]
-#[allow(clippy::disallowed_methods, reason = "an Instant has no other constructor")]
 mod tests {
     use super::*;
 

@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 
 /// A string that is zeroised on drop.
 #[derive(Default)]
-pub(crate) struct Hidden(pub(crate) Zeroizing<String>);
+pub struct Hidden(pub Zeroizing<String>);
 
 impl<'de> Deserialize<'de> for Hidden {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {

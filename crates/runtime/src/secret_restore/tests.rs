@@ -2,10 +2,10 @@ use serde_json::{Value, json};
 use vaultyard_model::Secret;
 use vaultyard_model::mount::{Mount, Purpose};
 
+use super::SecretRestorePlan;
 use super::kv::{KvMount, KvSecret};
 use super::plan::SecretAction::{Create, Overwrite, Skip, Unchanged};
 use super::plan::{PathError, SecretChange, check, is_mounted, locate, settings_to_restore};
-use crate::SecretRestorePlan;
 
 fn mount(namespace: &str, path: &str, kind: &str) -> Mount {
     let [namespace, path, kind] = [namespace, path, kind].map(str::to_owned);
