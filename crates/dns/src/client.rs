@@ -2,6 +2,7 @@
 
 pub mod challenges;
 pub mod cloudflare;
+pub mod delegation;
 pub mod encrypted;
 pub mod exchange;
 pub mod http;

@@ -77,7 +77,7 @@ impl ContainerAnalysis {
         let quota_project =
             [(http::HeaderName::from_static("x-goog-user-project"), project(image))];
         let mut answer = self.0.call(call(&[])).await?;
-        if answer.status == 403 {
+        if answer.status == 403 && !crate::service::is_transient(&answer) {
             answer = self.0.call(call(&quota_project)).await?;
         }
         match answer.status {

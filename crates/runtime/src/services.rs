@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use vaultyard_dns::client::delegation::Delegation;
 use vaultyard_google::OccurrenceKind;
 use vaultyard_model::Cluster;
 use vaultyard_model::address::{Address, Host};
@@ -26,6 +27,16 @@ pub struct ServiceCheck {
     pub service: String,
     /// Why it cannot be used, and the fix.
     pub problem: Option<String>,
+    /// For a DNS zone, the delegation that the caller verifies. Clients use its resolver, not the pod's.
+    pub delegation: Option<Delegation>,
+}
+
+impl ServiceCheck {
+    /// Returns the result for a service that is not a DNS zone.
+    #[must_use]
+    pub fn new(service: String, problem: Option<String>) -> Self {
+        Self { service, problem, delegation: None }
+    }
 }
 
 async fn check(service: String, test: impl Future<Output = Result<(), Failure>>) -> ServiceCheck {
@@ -35,7 +46,7 @@ async fn check(service: String, test: impl Future<Output = Result<(), Failure>>)
             "no response within {TIMEOUT:?}; check the address, the firewall and the NetworkPolicies"
         )),
     };
-    ServiceCheck { service, problem }
+    ServiceCheck::new(service, problem)
 }
 
 /// Tests the stores and the key encryption.
@@ -48,19 +59,20 @@ pub async fn of_servers(Cluster { keys, snapshots, .. }: &Cluster) -> Vec<Servic
     ];
     let result = |(service, outcome)| match outcome {
         Outcome::Own => None,
-        Outcome::Works => Some(ServiceCheck { service, problem: None }),
+        Outcome::Works => Some(ServiceCheck::new(service, None)),
         Outcome::Fails(problem) | Outcome::NotTried(problem) => {
-            Some(ServiceCheck { service, problem: Some(problem) })
+            Some(ServiceCheck::new(service, Some(problem)))
         }
     };
     all.into_iter().filter_map(result).collect()
 }
 
-/// Writes and deletes a TXT record in the zone, and checks the zone's delegation.
+/// Writes and deletes a TXT record in the zone.
 pub async fn of_dns(Cluster { dns, .. }: &Cluster) -> Vec<ServiceCheck> {
     if dns.provider == DnsProvider::Embedded {
         return Vec::new();
     }
+    let mut delegation = None;
     let test = async {
         let Some(Provider { zone, servers, .. }) = Provider::from_spec(dns, Arc::new(SystemClock))?
         else {
@@ -78,9 +90,20 @@ pub async fn of_dns(Cluster { dns, .. }: &Cluster) -> Vec<ServiceCheck> {
                 .await
                 .map_err(failed)?;
         }
-        servers.verify_delegation(&resolver()?).await.map_err(|it| Failure::text(Kind::Failed, it))
+        delegation =
+            Delegation::expected(&servers).await.map_err(|it| Failure::text(Kind::Failed, it))?;
+        Ok(())
     };
-    vec![check(format!("DNS zone and delegation of {}", dns.host), test).await]
+    let result = check(format!("DNS zone of {}", dns.host), test).await;
+    vec![ServiceCheck { delegation, ..result }]
+}
+
+/// Tests that this machine's resolver finds the zone.
+pub async fn of_delegation(delegation: &Delegation) -> ServiceCheck {
+    let test = async {
+        delegation.verify(&resolver()?).await.map_err(|it| Failure::text(Kind::Failed, it))
+    };
+    check(format!("delegation of {}", delegation.origin), test).await
 }
 
 fn resolver() -> Result<Address, Failure> {

@@ -16,6 +16,9 @@ fn passes(flags: &str, environment: Vec<(String, String)>, edits: &str) {
     let kube = Kube::declared("").with_environment(environment);
     let _ =
         kube.write("edits", &format!("{edits}\ns/namespace: vault/namespace: {}/", kube.name()));
+    if flags.contains("aks") {
+        kube.define_all_kinds();
+    }
     let run = |line: &str| {
         kube.shell(&format!("unset VAULTYARD_TARGET; mkdir -p ~/vault; cd ~/vault; {line} 2>&1"))
             .done()

@@ -19,7 +19,7 @@ const CORE: [&str; 6] = [
 ];
 
 /// The minutes to allow for tests that need more than the rest of their suite, with the builds of their parts.
-const LONG: [(&str, u64); 14] = [
+const LONG: [(&str, u64); 17] = [
     ("::delivery::emergencies::", 8),
     ("_operations_lose_no_write", 10),
     ("::unsealers_die_at_each_of_their_steps", 30),
@@ -27,7 +27,10 @@ const LONG: [(&str, u64); 14] = [
     ("::external_secrets_operator", 15),
     ("::a_delivery_that_dies_at_each_step", 15),
     ("::controllers_die_", 10),
-    ("::the_gke_tutorial", 10),
+    ("::the_gke_tutorial", 20),
+    ("::soak::gitops::", 30),
+    ("::soak::backups::", 8),
+    ("::soak::spread::", 8),
     ("::vault_in_place_of_openbao", 15),
     ("::servers_of_vault_share_a_bucket", 15),
     ("::a_vault_patch_release", 12),

@@ -70,10 +70,7 @@ pub(super) async fn run(
             }
         };
         let not_run = |it: Failure| {
-            vec![ServiceCheck {
-                service: "running the tests".to_owned(),
-                problem: Some(it.in_full()),
-            }]
+            vec![ServiceCheck::new("running the tests".to_owned(), Some(it.in_full()))]
         };
         all.push((identity, result.unwrap_or_else(not_run)));
     }

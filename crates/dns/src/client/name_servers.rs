@@ -114,41 +114,6 @@ impl NameServers {
         Ok(servers.known().await)
     }
 
-    /// Checks that a recursive resolver finds the zone at the name servers that its provider lists.
-    ///
-    /// # Errors
-    /// Describes the missing delegation.
-    pub async fn verify_delegation(&self, resolver: &Address) -> Result<(), String> {
-        let listed = self.zone.name_servers().await.map_err(|it| it.to_string())?;
-        let origin = self.zone.origin().await.map_err(|it| it.to_string())?;
-        let Some(first) =
-            self.all().await.into_iter().next().filter(|_| listed.is_none_or(|it| !it.is_empty()))
-        else {
-            return Ok(());
-        };
-        let mut question = question(&wire::name(&origin)?, RecordType::NS);
-        question.metadata.recursion_desired = true;
-        let targets = async |server| {
-            let response = Peer { server, signer: None }
-                .ask(&question)
-                .await
-                .map_err(|it| format!("{server}: {}", chain(&it)))?;
-            let records =
-                response.answers.into_iter().filter(|it| it.record_type() == RecordType::NS);
-            Ok::<_, String>(BTreeSet::from_iter(
-                records.map(|it| it.data.to_string().to_lowercase()),
-            ))
-        };
-        let (own, resolved) = (targets(&first).await?, targets(resolver).await?);
-        if !resolved.is_empty() && resolved.is_subset(&own) {
-            return Ok(());
-        }
-        Err(format!(
-            "{origin} is not delegated to this zone; at its registrar or in its parent zone, set its NS records to {}",
-            Vec::from_iter(own).join(" ")
-        ))
-    }
-
     /// Describes the delegation, if the zone's first name server refers queries for this name to another zone.
     pub async fn delegation(&self, name: &RecordName) -> Option<String> {
         let answer = self.query(self.all().await.first()?, name, RecordType::TXT).await?;
@@ -174,7 +139,7 @@ impl NameServers {
         }
     }
 
-    async fn all(&self) -> Vec<Address> {
+    pub(super) async fn all(&self) -> Vec<Address> {
         if !self.listed.is_empty() {
             return self.listed.clone();
         }

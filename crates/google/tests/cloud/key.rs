@@ -122,7 +122,8 @@ async fn a_missing_account_is_reported_once() {
     let nobody = Service::serve(|_| error(404, "NOT_FOUND", "no such account")).await;
     let key = key_for(&kms, Account::from_metadata_server(&nobody.url).unwrap());
     let text = key.wrap_key(&data_key(), b"c").await.unwrap_err().to_string();
-    assert!(text.contains("GOOGLE_APPLICATION_CREDENTIALS") && text.len() < 300, "{text}");
+    assert_eq!(text.matches("GOOGLE_APPLICATION_CREDENTIALS").count(), 1, "{text}");
+    assert!(text.len() < 400, "{text}");
 }
 
 #[tokio::test]

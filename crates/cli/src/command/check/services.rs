@@ -43,6 +43,9 @@ pub(crate) async fn run(
     .await?
     {
         failures += print(&identity, &checks)?;
+        for delegation in checks.iter().flat_map(|it| &it.delegation) {
+            failures += print("Your DNS resolver", &[services::of_delegation(delegation).await])?;
+        }
     }
     if failures == 0 {
         return Ok(ExitCode::SUCCESS);
@@ -57,7 +60,7 @@ fn print(identity: &str, checks: &[ServiceCheck]) -> Result<usize, Failure> {
         "{identity}:{}",
         if checks.is_empty() { " nothing to test" } else { "" }
     ))?;
-    for ServiceCheck { service, problem } in checks {
+    for ServiceCheck { service, problem, .. } in checks {
         output::data(match problem {
             None => format!("  ok      {service}"),
             Some(problem) => {
