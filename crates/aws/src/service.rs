@@ -78,6 +78,13 @@ impl Service {
             .map_err(|error| self.fatal(act, &error))?;
         self.http.send(request.map(|_| body), piece).await.map_err(|error| match error {
             SendError::TooLarge => self.odd(act, &error.to_string()),
+            // The HTTP client passes TLS errors on as text.
+            _ if self.id == "s3" && error.to_string().contains("UnknownIssuer") => {
+                KeyStorageError::Retryable(format!(
+                    "{} cannot {act}: {error}; set the store's `caBundle` to the endpoint's CA",
+                    self.name
+                ))
+            }
             _ => KeyStorageError::Retryable(format!("{} cannot {act}: {error}", self.name)),
         })
     }
@@ -98,6 +105,10 @@ impl Service {
         let text = format!("{} cannot {act}: HTTP {status}: {said}", self.name);
         if vaultyard_http::is_transient(status) || PASSES.contains(&code.as_str()) {
             KeyStorageError::Retryable(text)
+        } else if ["InvalidAccessKeyId", "SignatureDoesNotMatch"].contains(&code.as_str()) {
+            KeyStorageError::Fatal(format!(
+                "{text}; correct the access key in `credentialsFile` or in the environment"
+            ))
         } else {
             KeyStorageError::Fatal(format!("{text}; {needs}"))
         }

@@ -70,7 +70,7 @@ pub enum VerifyError {
     /// The stored keys could not unseal a server restored from it.
     #[error(
         "the snapshot {name} needs the keys of {found}, but the store holds those of {stored}; \
-         restore the snapshot's keys from a backup of the store"
+         it may be another cluster's; restore it into a new cluster whose key store holds its keys"
     )]
     OtherKeys {
         /// The snapshot's name.

@@ -46,7 +46,7 @@ impl Traefik {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
         let _ = kube.kubectl(&["apply", "-f", &kube.write("traefik.json", &list.to_string())]);
 
-        let address = bridge_address(204);
+        let address = bridge_address(210);
         let program = parts::path("traefik", "traefik/traefik");
         let mut traefik = Command::new(program);
         traefik.args(["--global.checknewversion=false", "--global.sendanonymoususage=false"]);

@@ -26,7 +26,10 @@ fn parse(text: &str) -> Result<AwsCredential, String> {
         let mut values = pairs
             .filter(|(key, _)| key.trim().trim_start_matches("export ").eq_ignore_ascii_case(name));
         match (values.next(), values.next()) {
-            (Some((_, value)), None) => Ok(value.trim().trim_matches(['"', '\'']).to_owned()),
+            (Some((_, value)), None) => {
+                let value = value.split_once(" #").map_or(value, |(value, _comment)| value);
+                Ok(value.trim().trim_matches(['"', '\'']).to_owned())
+            }
             (None, _) => Err(format!("it has no line `{name} = VALUE`")),
             _ => Err("it has several profiles; keep only one".to_owned()),
         }
@@ -44,7 +47,7 @@ mod tests {
 
     #[test]
     fn a_profile_and_variables_give_the_same_key() {
-        let profile = "[default]\n# aws_access_key_id = old\naws_access_key_id = a\naws_secret_access_key = b=\n";
+        let profile = "[default]\n# aws_access_key_id = old\naws_access_key_id = a # new\naws_secret_access_key = b=\n";
         for text in [profile, "\u{feff}AWS_SECRET_ACCESS_KEY='b='\r\nexport AWS_ACCESS_KEY_ID=a"] {
             assert_eq!(parse(text).map(|it| it.key_id + &it.secret_key).unwrap(), "ab=");
         }

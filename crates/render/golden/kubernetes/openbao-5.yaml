@@ -336,7 +336,7 @@ spec:
   matchConditions:
   - expression: >-
       oldObject.metadata.name in
-      ["vault-key-encryption","vault-intent-0001","vault-intent-0002","vault-intent-0003","vault-intent-0004","vault-intent-0005","vault-intent-0006","vault-intent-0007","vault-intent-0008","vault-intent-0009","vault-intent-0010","vault-intent-0011","vault-intent-0012","vault-intent-0013","vault-intent-0014","vault-intent-0015","vault-intent-0016","vault-intent-0017","vault-intent-0018","vault-intent-0019","vault-intent-0020","vault-intent-0021","vault-intent-0022","vault-intent-0023","vault-intent-0024","vault-intent-0025","vault-intent-0026","vault-intent-0027","vault-intent-0028","vault-intent-0029","vault-intent-0030","vault-intent-0031","vault-intent-0032","vault-keys-0001","vault-keys-0002","vault-keys-0003","vault-keys-0004","vault-keys-0005","vault-keys-0006","vault-keys-0007","vault-keys-0008","vault-keys-0009","vault-keys-0010","vault-keys-0011","vault-keys-0012","vault-keys-0013","vault-keys-0014","vault-keys-0015","vault-keys-0016","vault-keys-0017","vault-keys-0018","vault-keys-0019","vault-keys-0020","vault-keys-0021","vault-keys-0022","vault-keys-0023","vault-keys-0024","vault-keys-0025","vault-keys-0026","vault-keys-0027","vault-keys-0028","vault-keys-0029","vault-keys-0030","vault-keys-0031","vault-keys-0032","vault-rekey-0001","vault-rekey-0002","vault-rekey-0003","vault-rekey-0004","vault-rekey-0005","vault-rekey-0006","vault-rekey-0007","vault-rekey-0008","vault-rekey-0009","vault-rekey-0010","vault-rekey-0011","vault-rekey-0012","vault-rekey-0013","vault-rekey-0014","vault-rekey-0015","vault-rekey-0016","vault-rekey-0017","vault-rekey-0018","vault-rekey-0019","vault-rekey-0020","vault-rekey-0021","vault-rekey-0022","vault-rekey-0023","vault-rekey-0024","vault-rekey-0025","vault-rekey-0026","vault-rekey-0027","vault-rekey-0028","vault-rekey-0029","vault-rekey-0030","vault-rekey-0031","vault-rekey-0032","vault-rekeyed-0001","vault-rekeyed-0002","vault-rekeyed-0003","vault-rekeyed-0004","vault-rekeyed-0005","vault-rekeyed-0006","vault-rekeyed-0007","vault-rekeyed-0008","vault-rekeyed-0009","vault-rekeyed-0010","vault-rekeyed-0011","vault-rekeyed-0012","vault-rekeyed-0013","vault-rekeyed-0014","vault-rekeyed-0015","vault-rekeyed-0016","vault-rekeyed-0017","vault-rekeyed-0018","vault-rekeyed-0019","vault-rekeyed-0020","vault-rekeyed-0021","vault-rekeyed-0022","vault-rekeyed-0023","vault-rekeyed-0024","vault-rekeyed-0025","vault-rekeyed-0026","vault-rekeyed-0027","vault-rekeyed-0028","vault-rekeyed-0029","vault-rekeyed-0030","vault-rekeyed-0031","vault-rekeyed-0032","vault-ca-0001","vault-ca-0002","vault-ca-0003","vault-ca-0004","vault-ca-0005","vault-ca-0006","vault-ca-0007","vault-ca-0008","vault-ca-0009","vault-ca-0010","vault-ca-0011","vault-ca-0012","vault-ca-0013","vault-ca-0014","vault-ca-0015","vault-ca-0016","vault-ca-0017","vault-ca-0018","vault-ca-0019","vault-ca-0020","vault-ca-0021","vault-ca-0022","vault-ca-0023","vault-ca-0024","vault-ca-0025","vault-ca-0026","vault-ca-0027","vault-ca-0028","vault-ca-0029","vault-ca-0030","vault-ca-0031","vault-ca-0032","vault-authority"]
+      ["vault-key-encryption","vault-intent-0001","vault-intent-0002","vault-intent-0003","vault-intent-0004","vault-intent-0005","vault-intent-0006","vault-intent-0007","vault-intent-0008","vault-intent-0009","vault-intent-0010","vault-intent-0011","vault-intent-0012","vault-intent-0013","vault-intent-0014","vault-intent-0015","vault-intent-0016","vault-intent-0017","vault-intent-0018","vault-intent-0019","vault-intent-0020","vault-intent-0021","vault-intent-0022","vault-intent-0023","vault-intent-0024","vault-intent-0025","vault-intent-0026","vault-intent-0027","vault-intent-0028","vault-intent-0029","vault-intent-0030","vault-intent-0031","vault-intent-0032","vault-keys-0001","vault-keys-0002","vault-keys-0003","vault-keys-0004","vault-keys-0005","vault-keys-0006","vault-keys-0007","vault-keys-0008","vault-keys-0009","vault-keys-0010","vault-keys-0011","vault-keys-0012","vault-keys-0013","vault-keys-0014","vault-keys-0015","vault-keys-0016","vault-keys-0017","vault-keys-0018","vault-keys-0019","vault-keys-0020","vault-keys-0021","vault-keys-0022","vault-keys-0023","vault-keys-0024","vault-keys-0025","vault-keys-0026","vault-keys-0027","vault-keys-0028","vault-keys-0029","vault-keys-0030","vault-keys-0031","vault-keys-0032","vault-rekey-0001","vault-rekey-0002","vault-rekey-0003","vault-rekey-0004","vault-rekey-0005","vault-rekey-0006","vault-rekey-0007","vault-rekey-0008","vault-rekey-0009","vault-rekey-0010","vault-rekey-0011","vault-rekey-0012","vault-rekey-0013","vault-rekey-0014","vault-rekey-0015","vault-rekey-0016","vault-rekey-0017","vault-rekey-0018","vault-rekey-0019","vault-rekey-0020","vault-rekey-0021","vault-rekey-0022","vault-rekey-0023","vault-rekey-0024","vault-rekey-0025","vault-rekey-0026","vault-rekey-0027","vault-rekey-0028","vault-rekey-0029","vault-rekey-0030","vault-rekey-0031","vault-rekey-0032","vault-rekeyed-0001","vault-rekeyed-0002","vault-rekeyed-0003","vault-rekeyed-0004","vault-rekeyed-0005","vault-rekeyed-0006","vault-rekeyed-0007","vault-rekeyed-0008","vault-rekeyed-0009","vault-rekeyed-0010","vault-rekeyed-0011","vault-rekeyed-0012","vault-rekeyed-0013","vault-rekeyed-0014","vault-rekeyed-0015","vault-rekeyed-0016","vault-rekeyed-0017","vault-rekeyed-0018","vault-rekeyed-0019","vault-rekeyed-0020","vault-rekeyed-0021","vault-rekeyed-0022","vault-rekeyed-0023","vault-rekeyed-0024","vault-rekeyed-0025","vault-rekeyed-0026","vault-rekeyed-0027","vault-rekeyed-0028","vault-rekeyed-0029","vault-rekeyed-0030","vault-rekeyed-0031","vault-rekeyed-0032","vault-keys-ca-0001","vault-keys-ca-0002","vault-keys-ca-0003","vault-keys-ca-0004","vault-keys-ca-0005","vault-keys-ca-0006","vault-keys-ca-0007","vault-keys-ca-0008","vault-keys-ca-0009","vault-keys-ca-0010","vault-keys-ca-0011","vault-keys-ca-0012","vault-keys-ca-0013","vault-keys-ca-0014","vault-keys-ca-0015","vault-keys-ca-0016","vault-keys-ca-0017","vault-keys-ca-0018","vault-keys-ca-0019","vault-keys-ca-0020","vault-keys-ca-0021","vault-keys-ca-0022","vault-keys-ca-0023","vault-keys-ca-0024","vault-keys-ca-0025","vault-keys-ca-0026","vault-keys-ca-0027","vault-keys-ca-0028","vault-keys-ca-0029","vault-keys-ca-0030","vault-keys-ca-0031","vault-keys-ca-0032","vault-authority"]
     name: keys
   - expression: "!(request.userInfo.username in [\"system:serviceaccount:kube-system:namespace-controller\",\"system:kube-controller-manager\"])"
     name: not-namespace-deletion
@@ -719,38 +719,38 @@ rules:
   - vault-rekeyed-0030
   - vault-rekeyed-0031
   - vault-rekeyed-0032
-  - vault-ca-0001
-  - vault-ca-0002
-  - vault-ca-0003
-  - vault-ca-0004
-  - vault-ca-0005
-  - vault-ca-0006
-  - vault-ca-0007
-  - vault-ca-0008
-  - vault-ca-0009
-  - vault-ca-0010
-  - vault-ca-0011
-  - vault-ca-0012
-  - vault-ca-0013
-  - vault-ca-0014
-  - vault-ca-0015
-  - vault-ca-0016
-  - vault-ca-0017
-  - vault-ca-0018
-  - vault-ca-0019
-  - vault-ca-0020
-  - vault-ca-0021
-  - vault-ca-0022
-  - vault-ca-0023
-  - vault-ca-0024
-  - vault-ca-0025
-  - vault-ca-0026
-  - vault-ca-0027
-  - vault-ca-0028
-  - vault-ca-0029
-  - vault-ca-0030
-  - vault-ca-0031
-  - vault-ca-0032
+  - vault-keys-ca-0001
+  - vault-keys-ca-0002
+  - vault-keys-ca-0003
+  - vault-keys-ca-0004
+  - vault-keys-ca-0005
+  - vault-keys-ca-0006
+  - vault-keys-ca-0007
+  - vault-keys-ca-0008
+  - vault-keys-ca-0009
+  - vault-keys-ca-0010
+  - vault-keys-ca-0011
+  - vault-keys-ca-0012
+  - vault-keys-ca-0013
+  - vault-keys-ca-0014
+  - vault-keys-ca-0015
+  - vault-keys-ca-0016
+  - vault-keys-ca-0017
+  - vault-keys-ca-0018
+  - vault-keys-ca-0019
+  - vault-keys-ca-0020
+  - vault-keys-ca-0021
+  - vault-keys-ca-0022
+  - vault-keys-ca-0023
+  - vault-keys-ca-0024
+  - vault-keys-ca-0025
+  - vault-keys-ca-0026
+  - vault-keys-ca-0027
+  - vault-keys-ca-0028
+  - vault-keys-ca-0029
+  - vault-keys-ca-0030
+  - vault-keys-ca-0031
+  - vault-keys-ca-0032
   resources:
   - secrets
   verbs:

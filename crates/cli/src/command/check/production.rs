@@ -106,6 +106,11 @@ fn print_fates(cluster: &Cluster, status: Option<&Status>) -> Result<usize, Fail
     };
     let table = output::table(&["ITEM", "WOULD BE", "DETAILS"], fates.iter().map(row).collect());
     output::data(format!("If this Kubernetes cluster disappeared now:\n\n{}\n", table.trim_end()))?;
+    if facts.is_none() {
+        output::data(
+            "No backup was verified: no running cluster with these stores was reached. Only the document was checked.\n",
+        )?;
+    }
     Ok(fates.iter().filter(|it| matches!(it.1, Fate::Lost(_))).count())
 }
 
