@@ -13,8 +13,8 @@ use zeroize::Zeroizing;
 use crate::Account;
 use crate::refusal::Refusal;
 
-/// The retry delays for a request that exceeded a quota. They cover a burst; callers retry after that.
-const QUOTA_DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1500)];
+/// The delays cover a burst or a single error; callers retry after that.
+const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1500)];
 
 /// A client for one service endpoint.
 pub(crate) struct Service {
@@ -76,7 +76,8 @@ impl Service {
         self.call(Call { act, method, path, headers: &[], body, piece: 0 }).await
     }
 
-    /// Sends a request and reads the response, retrying on quota errors.
+    /// Sends a request and reads the response. Retries on quota errors, and retries reads on any transient status
+    /// (<https://cloud.google.com/storage/docs/retry-strategy>): a failed write may have taken effect.
     pub(crate) async fn call(&self, call: Call<'_>) -> Result<Reply, KeyStorageError> {
         let Call { act, method, path, headers, body, piece } = call;
         let mut request = Request::builder().method(method).uri(format!("{}{path}", self.base));
@@ -93,14 +94,15 @@ impl Service {
         };
         let mut request = request.map_err(|error| self.odd(act, &error.to_string()))?;
         request.headers_mut().extend(credentials);
-        let mut delays = QUOTA_DELAYS.into_iter();
+        let retries = if request.method() == Method::GET { is_transient } else { is_over_quota };
+        let mut delays = RETRY_DELAYS.into_iter();
         loop {
             let reply =
                 self.http.send(request.clone(), piece).await.map_err(|error| match error {
                     SendError::TooLarge => self.odd(act, &error.to_string()),
                     _ => KeyStorageError::Retryable(format!("{} cannot {act}: {error}", self.name)),
                 })?;
-            match delays.next().filter(|_| is_over_quota(&reply)) {
+            match delays.next().filter(|_| retries(&reply)) {
                 Some(delay) => tokio::time::sleep(delay).await,
                 None => return Ok(reply),
             }

@@ -40,9 +40,14 @@ async fn a_quota_is_not_reported_as_a_missing_role() {
     let lasting = call(usize::MAX, 403, because("quotaExceeded")).await;
     let Err(KeyStorageError::Retryable(why)) = lasting else { panic!("{lasting:?}") };
     assert!(why.contains("quota") && !why.contains("role"), "{why}");
-    let other = call(1, 403, because("accessNotConfigured")).await;
+    let other = call(usize::MAX, 403, because("accessNotConfigured")).await;
     assert!(
         matches!(&other, Err(KeyStorageError::Fatal(why)) if why.contains("role")),
         "{other:?}"
     );
+}
+
+#[tokio::test]
+async fn a_read_is_repeated_after_a_server_error() {
+    assert_eq!(call(1, 503, json!({})).await.unwrap(), b"{}");
 }
